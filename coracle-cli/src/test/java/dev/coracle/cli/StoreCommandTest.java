@@ -26,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -63,6 +64,14 @@ class StoreCommandTest {
         assertThat(refusal(2, "--listen-client-urls=https://127.0.0.1:0")).contains("give --cert");
         assertThat(refusal(2, "--advertise-client-urls=http://host:1")).contains("without --listen-client-urls");
         assertThat(refusal(2, "--client-cacert=ca.pem")).contains("https");
+        assertThat(refusal(2, "--no-client-cert-auth")).startsWith("--no-client-cert-auth: has no effect unless");
+        assertThat(refusal(
+                        2,
+                        "--no-client-cert-auth",
+                        "--client-cacert=ca.pem",
+                        "--listen-client-urls=https://127.0.0.1:0"))
+                .contains("remove one of them");
+        assertThat(refusal(2, "--allow-move-leader")).startsWith("--allow-move-leader: has no effect without");
         assertThat(refusal(2, "--max-state-bytes=-1")).contains("must not be negative");
         assertThat(refusal(2, "--max-state-bytes=256MiB", "--join=nowhere")).startsWith("--join: \"nowhere\" must be");
         Path other = Files.writeString(folder.resolve("b.toml"), "memstore.priority = 1");
@@ -127,9 +136,10 @@ class StoreCommandTest {
                 store.counter("c").add(12_345);
             }
             assertThat(range(ready.group(3), "counter:c")).contains("12345");
-            try (InputStream metrics =
-                    URI.create(ready.group(2) + "/metrics").toURL().openStream()) {
-                assertThat(metrics).asString(StandardCharsets.UTF_8).contains("coracle_store_keys 1.0");
+            for (String url : List.of(ready.group(2), "http://" + ready.group(3))) {
+                try (InputStream metrics = URI.create(url + "/metrics").toURL().openStream()) {
+                    assertThat(metrics).asString(StandardCharsets.UTF_8).contains("coracle_store_keys 1.0");
+                }
             }
             process.getOutputStream().close();
             assertThat(process.waitFor()).isZero();

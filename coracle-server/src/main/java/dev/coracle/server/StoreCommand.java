@@ -15,6 +15,7 @@ import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.SettingsFile;
 import dev.coracle.server.internal.store.StoreOptions;
+import dev.coracle.server.internal.web.MemberMeters;
 import dev.coracle.server.internal.web.StateRoutes;
 import dev.coracle.server.internal.web.WebApi;
 import dev.coracle.store.Store;
@@ -82,7 +83,12 @@ public class StoreCommand implements Callable<Integer> {
         Optional.ofNullable(member.requestTimeout()).ifPresent(builder::requestTimeout);
         try (WebApi web = process.begin(logLevels, StateRoutes.NONE);
                 Store store = builder.start(settings);
-                EtcdServer etcd = clients == null ? null : clients.start(store)) {
+                MemberMeters meters = clients == null
+                        ? null
+                        : new MemberMeters(store.member().orElseThrow(), observer, new StoreMetrics(store));
+                EtcdServer etcd = clients == null || meters == null
+                        ? null
+                        : clients.metrics(meters::scrape).start(store)) {
             Raft<?, ?, ?> raft = store.member().orElseThrow();
             if (web != null) {
                 web.serve(raft, observer, new StoreMetrics(store));

@@ -21,6 +21,8 @@ import picocli.CommandLine.Option;
 public final class StoreOptions extends MemberOptions {
     private static final String LISTEN = "--listen-client-urls";
     private static final String ADVERTISE = "--advertise-client-urls";
+    private static final String NO_CLIENT_CERTS = "--no-client-cert-auth";
+    private static final String MOVE_LEADER = "--allow-move-leader";
 
     /** A lease, the key that names its process, and the key in the lock's queue, with room for their names. */
     private static final int LOCK_BYTES = 1024;
@@ -46,6 +48,17 @@ public final class StoreOptions extends MemberOptions {
             paramLabel = "FILE",
             description = "The certificates of which one must have signed those of etcd's clients; default: --cacert.")
     private @Nullable Path clientAuthorities;
+
+    @Option(
+            names = NO_CLIENT_CERTS,
+            description =
+                    "Lets https ask etcd's clients for no certificate, so that it encrypts, and trusts everybody.")
+    private boolean noClientCertificates;
+
+    @Option(
+            names = MOVE_LEADER,
+            description = "Lets every client of etcd's API choose the leader, as with etcdctl move-leader.")
+    private boolean allowsMoveLeader;
 
     @Option(
             names = "--max-state-bytes",
@@ -78,18 +91,27 @@ public final class StoreOptions extends MemberOptions {
     /** The server for etcd's clients, checked as far as that is possible without a member; null if none is wanted. */
     public EtcdServer.@Nullable Builder etcd() throws IOException {
         boolean encrypted = listenUrls.stream().anyMatch(url -> url.strip().startsWith("https:"));
-        if (clientAuthorities != null && !encrypted) {
-            throw new IllegalArgumentException("--client-cacert: has no effect unless " + LISTEN + " has an https URL");
+        if ((clientAuthorities != null || noClientCertificates) && !encrypted) {
+            throw new IllegalArgumentException((noClientCertificates ? NO_CLIENT_CERTS : "--client-cacert")
+                    + ": has no effect unless " + LISTEN + " has an https URL");
+        }
+        if (clientAuthorities != null && noClientCertificates) {
+            throw new IllegalArgumentException(
+                    "--client-cacert: has no effect with " + NO_CLIENT_CERTS + "; remove one of them");
         }
         if (listenUrls.isEmpty()) {
-            if (!advertisedUrls.isEmpty()) {
-                throw new IllegalArgumentException(ADVERTISE + ": has no effect without " + LISTEN);
+            if (!advertisedUrls.isEmpty() || allowsMoveLeader) {
+                throw new IllegalArgumentException(
+                        (allowsMoveLeader ? MOVE_LEADER : ADVERTISE) + ": has no effect without " + LISTEN);
             }
             return null;
         }
-        EtcdServer.Builder server = named(LISTEN, listenUrls, EtcdServer::builder);
+        EtcdServer.Builder server =
+                named(LISTEN, listenUrls, EtcdServer::builder).allowMoveLeader(allowsMoveLeader);
         named(ADVERTISE, advertisedUrls, server::advertise);
-        if (encrypted) {
+        if (noClientCertificates) {
+            server.tlsWithoutClientCertificates(clientTls());
+        } else if (encrypted) {
             server.tls(clientTls());
         }
         for (String url : listenUrls) {
@@ -112,7 +134,7 @@ public final class StoreOptions extends MemberOptions {
         if (files == null) {
             throw new IllegalArgumentException(LISTEN + ": https needs a certificate; give --cert and --cacert");
         }
-        if (usesCertificateRoles() && clientAuthorities == null) {
+        if (usesCertificateRoles() && clientAuthorities == null && !noClientCertificates) {
             throw new IllegalArgumentException(
                     "--client-cacert: is missing, must be given with --cert-roles and https, because"
                             + " etcd's API admits every certificate of its authorities, whatever the role");
@@ -121,13 +143,14 @@ public final class StoreOptions extends MemberOptions {
     }
 
     /** Tries an address before the member starts: one that has joined and then cannot listen would be down for its cluster. */
-    private static void probe(URI url) throws IOException {
+    private void probe(URI url) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
             HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
             socket.bind(new InetSocketAddress(address.host(), address.port()));
-            if (url.getScheme().equals("http") && !socket.getInetAddress().isLoopbackAddress()) {
+            if ((url.getScheme().equals("http") || noClientCertificates)
+                    && !socket.getInetAddress().isLoopbackAddress()) {
                 Loggers.STORE.warn(
-                        "{}: whoever reaches {} may read and change all keys; https admits only certificates",
+                        "{}: whoever reaches {} may read and change all keys; only https with clients' certificates keeps others out",
                         LISTEN,
                         url);
             }
