@@ -1,7 +1,9 @@
 package dev.coracle.store.internal.member;
 
+import dev.coracle.Usage;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.model.State;
 import java.util.ArrayList;
@@ -25,6 +27,17 @@ record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused
                 isAtLimit() || isHeapFull(),
                 tightest == null ? 0 : tightest.usedBytes(state),
                 tightest == null ? 0 : tightest.limitBytes());
+    }
+
+    List<Usage> usage() {
+        StoreStatus status = state.status();
+        List<Usage> usage = new ArrayList<>();
+        usage.add(new Usage("store size", status.liveBytes(), status.limits().liveBytes()));
+        if (tightest != null) {
+            usage.add(new Usage("store size on the fullest heap", tightest.usedBytes(state), tightest.limitBytes()));
+        }
+        usage.add(new Usage("store history", status.historyBytes(), status.limits().historyBytes()));
+        return usage;
     }
 
     private boolean isAtLimit() {

@@ -5,6 +5,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftBuilder;
+import dev.coracle.Usage;
 import dev.coracle.WarningSource;
 import dev.coracle.node.Clock;
 import dev.coracle.store.StoreCapacity;
@@ -99,6 +100,11 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     @Override
     public List<String> warnings() {
         return fullness().warnings();
+    }
+
+    @Override
+    public List<Usage> usage() {
+        return fullness().usage();
     }
 
     /** Whether revisions can be handed out. In a restored cluster they would repeat before its {@link Request.Begin}. */
