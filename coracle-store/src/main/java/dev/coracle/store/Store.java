@@ -108,7 +108,10 @@ public interface Store extends AutoCloseable {
             member.accept(builder);
             machine.configure(builder);
             World own = reserved(actual);
-            return open(new StoreMember(builder.start(own), machine, own), actual, () -> CompletableFuture.completedFuture(true));
+            return open(
+                    new StoreMember(builder.start(own), machine, own),
+                    actual,
+                    () -> CompletableFuture.completedFuture(true));
         }
 
         /**

@@ -63,7 +63,8 @@ class FuturesTest {
     @Test
     void everyWayToEndTheFutureLeavesTheQueue() throws Exception {
         try (Hold held = STORE.member().lock("left").acquire()) {
-            List<CompletableFuture<Hold>> requests = Stream.generate(STORE.client().lock("left")::acquireAsync)
+            List<CompletableFuture<Hold>> requests = Stream.generate(
+                            STORE.client().lock("left")::acquireAsync)
                     .limit(4)
                     .toList();
             STORE.awaitKeys("left/", 5);

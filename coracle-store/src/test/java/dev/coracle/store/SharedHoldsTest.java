@@ -40,7 +40,8 @@ class SharedHoldsTest {
 
         writer.join().close();
         List<Hold> together = readers.stream().map(CompletableFuture::join).toList();
-        assertThat(together).allMatch(hold -> hold.isValid() && hold.token() > writer.join().token());
+        assertThat(together)
+                .allMatch(hold -> hold.isValid() && hold.token() > writer.join().token());
         together.forEach(Hold::close);
     }
 
@@ -106,6 +107,20 @@ class SharedHoldsTest {
         }
         List.of(oldest, newest, returned).forEach(Hold::close);
         assertThat(STORE.entries("semaphore:pool/")).isEmpty();
+    }
+
+    /** Otherwise the keys of those that keep trying could hide a free permit from all of them for ever. */
+    @Test
+    void aCallThatWillNotWaitPutsNoKeyIntoAFullSemaphore() throws Exception {
+        Hold held = STORE.member().semaphore("full", 1).acquire();
+        assertThat(STORE.client().semaphore("full", 1).tryAcquire(Duration.ZERO))
+                .isEmpty();
+        held.close();
+
+        CompletableFuture<List<Event>> next = new CompletableFuture<>();
+        Watch watch = STORE.member().keys().watch(Span.prefix("semaphore:full/"), held.token() + 1, next::complete);
+        assertThat(next.join()).allMatch(Event::isDeletion);
+        watch.close();
     }
 
     @Test

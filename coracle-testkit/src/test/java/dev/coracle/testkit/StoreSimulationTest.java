@@ -26,7 +26,8 @@ class StoreSimulationTest {
 
     /** Why some public calls are no operations of the simulation. */
     private static final Map<String, List<String>> REASONS = Map.of(
-            "returns what this process knows, and asks nobody", List.of("Store.activity/0", "Store.locks/0", "Store.member/0"),
+            "returns what this process knows, and asks nobody",
+                    List.of("Store.activity/0", "Store.locks/0", "Store.member/0"),
             "always throws", List.of("FencedLock.newCondition/0"));
 
     private static final List<SeedReport> REPORTS = new ArrayList<>();

@@ -54,11 +54,23 @@ public final class DefaultStore implements Store {
 
     /** A store without a name, in a cluster that checks no roles. */
     public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout) {
-        this(cluster, world, leaseTtl, requestTimeout, ProcessNames.UNNAMED, () -> CompletableFuture.completedFuture(true));
+        this(
+                cluster,
+                world,
+                leaseTtl,
+                requestTimeout,
+                ProcessNames.UNNAMED,
+                () -> CompletableFuture.completedFuture(true));
     }
 
     /** @param roleCheck fails unless the members let this process administer the cluster */
-    public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout, String processName, Supplier<CompletableFuture<?>> roleCheck) {
+    public DefaultStore(
+            Cluster cluster,
+            World world,
+            Duration leaseTtl,
+            Duration requestTimeout,
+            String processName,
+            Supplier<CompletableFuture<?>> roleCheck) {
         this.cluster = cluster;
         scheduler = new Scheduler(world);
         requests = new Requests(cluster, scheduler, requestTimeout);

@@ -81,7 +81,11 @@ final class Acquisition {
             if (timeoutNanos != FOREVER) {
                 watchDeadline();
             }
-            enqueue();
+            if (timeoutNanos == 0) {
+                enqueueIfFree();
+            } else {
+                enqueue();
+            }
         } catch (RuntimeException | Error thrown) {
             onError.accept(thrown);
         }
@@ -112,6 +116,24 @@ final class Acquisition {
             outcome.complete(Optional.empty());
         }
         return outcome.isDone();
+    }
+
+    private void enqueueIfFree() {
+        if (outcome.isDone()) {
+            return;
+        }
+        scheduler.whenDone(
+                admission.mayBeFree(),
+                (free, failure) -> {
+                    if (failure != null) {
+                        retryOrFail(failure, this::enqueueIfFree);
+                    } else if (free) {
+                        enqueue();
+                    } else {
+                        outcome.complete(Optional.empty());
+                    }
+                },
+                onError);
     }
 
     private void enqueue() {

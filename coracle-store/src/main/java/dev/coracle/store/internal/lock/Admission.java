@@ -21,6 +21,9 @@ interface Admission {
     /** The keys that a waiter queues behind. */
     Span rivals();
 
+    /** Whether a call that will not wait should enter at all. */
+    CompletableFuture<Boolean> mayBeFree();
+
     /**
      * The transaction that puts a claim's key if it succeeds.
      *

@@ -45,7 +45,13 @@ final class Claim {
     private final CompletableFuture<Boolean> withdrawn = new CompletableFuture<>();
     private final AtomicBoolean withdrawing = new AtomicBoolean();
 
-    Claim(ProcessLease lease, ByteString key, ByteString waitingKey, Requests requests, Throttle puts, Throttle deletes) {
+    Claim(
+            ProcessLease lease,
+            ByteString key,
+            ByteString waitingKey,
+            Requests requests,
+            Throttle puts,
+            Throttle deletes) {
         this.lease = lease;
         this.key = key;
         this.waitingKey = waitingKey;

@@ -58,7 +58,7 @@ public final class Locks {
         return new Contest(new Turns(queue, queue));
     }
 
-    /** @param name is escaped */
+    /** The read-write lock of an escaped name. */
     public FencedReadWriteLock readWriteLock(String name) {
         String prefix = Names.READ_WRITE_LOCKS + name + "/";
         Span all = Span.prefix(Names.utf8("name", prefix));
@@ -71,7 +71,7 @@ public final class Locks {
 
     private record LockPair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
 
-    /** @param name is escaped */
+    /** The semaphore of an escaped name. */
     public FencedSemaphore semaphore(String name, int permits) {
         Permits admission = new Permits(name, permits, requests);
         return new QueuedSemaphore(new Contest(admission), admission);

@@ -68,6 +68,18 @@ final class Permits implements Admission {
         return waiters;
     }
 
+    /**
+     * No condition can count keys, so a call that finds no room has to withdraw its key. If such calls entered without looking
+     * first, a stream of them would keep each other from the permits that are free.
+     */
+    @Override
+    public CompletableFuture<Boolean> mayBeFree() {
+        return requests.scheduler()
+                .map(
+                        requests.ask(new Request.Read(Op.all(count(agreeing)))),
+                        reply -> countOf(((Reply.Ran) reply).result()) < permits);
+    }
+
     @Override
     public Op.Txn entry(Op.Put put, boolean waits) {
         return ifAllAgree().then(put, count(agreeing));
@@ -81,7 +93,8 @@ final class Permits implements Admission {
 
     /** Asks how many permits have no holder. Blocks. */
     int available() {
-        Reply reply = requests.scheduler().join(requests.ask(new Request.Read(ifAllAgree().then(count(holders)))));
+        Reply reply = requests.scheduler()
+                .join(requests.ask(new Request.Read(ifAllAgree().then(count(holders)))));
         Result.Txn result = ((Reply.Ran) reply).result();
         requireAgreement(result);
         return (int) Math.max(0, permits - countOf(result));

@@ -18,6 +18,11 @@ record Turns(Span holders, Span rivals) implements Admission {
     }
 
     @Override
+    public CompletableFuture<Boolean> mayBeFree() {
+        return CompletableFuture.completedFuture(true);
+    }
+
+    @Override
     public Op.Txn entry(Op.Put put, boolean waits) {
         // A call that will not wait does not queue behind others.
         return (waits ? Op.when() : Op.when(Compare.absent(rivals)))

@@ -36,7 +36,8 @@ record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused
         if (tightest != null) {
             usage.add(new Usage("store size on the fullest heap", tightest.usedBytes(state), tightest.limitBytes()));
         }
-        usage.add(new Usage("store history", status.historyBytes(), status.limits().historyBytes()));
+        usage.add(new Usage(
+                "store history", status.historyBytes(), status.limits().historyBytes()));
         return usage;
     }
 

@@ -65,7 +65,8 @@ final class KeyOperations {
                     map.put(name, "", ttl);
                     return true;
                 });
-            case 1 -> user.join("StoreMap.putAsync/3", map.putAsync(name, "", ttl).thenApply(nothing -> true));
+            case 1 ->
+                user.join("StoreMap.putAsync/3", map.putAsync(name, "", ttl).thenApply(nothing -> true));
             case 2 -> user.request("StoreMap.putIfAbsent/3", () -> map.putIfAbsent(name, "", ttl));
             default -> user.join("StoreMap.putIfAbsentAsync/3", map.putIfAbsentAsync(name, "", ttl));
         };

@@ -214,7 +214,8 @@ final class SharingOperations {
             process.expectEnd("Hold.closeAsync/0", rules.requestTimeout(), closed);
             if (held.isValid() || closed.isCompletedExceptionally() == valid) {
                 context.violated(
-                        Invariant.STORE_CONTRACT, "closing " + held + (valid ? ", valid," : ", lost,") + " gives " + closed);
+                        Invariant.STORE_CONTRACT,
+                        "closing " + held + (valid ? ", valid," : ", lost,") + " gives " + closed);
             }
             var unused = closed.whenComplete((nothing, failure) -> over.complete(true));
         });
