@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.client.ResultUnwrapper;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
@@ -183,16 +184,21 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
 
     private final ClientRoute route;
     private final CommandSender<C, R> commands;
+    private final OperatorCalls operatorCalls;
 
     private RaftClient(Builder<C, R> builder, World world) {
+        Caller caller = world.networks().caller(builder.credentials, builder.kind.toString());
+        World.Worker worker = world.threads().worker("coracle-client");
         route = new ClientRoute(
                 builder.addresses,
                 builder.clusterName,
                 builder.repeatLostQueries,
                 world.clock(),
-                world.networks().caller(builder.credentials, builder.kind.toString()),
-                world.threads().worker("coracle-client"),
+                caller,
+                worker,
                 world.threads().dependents());
+        ClientOrigin origin = new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
+        operatorCalls = new OperatorCalls(route.cluster(), caller, worker, origin, builder.requestTimeout);
         Codec<C> codec = builder.commands;
         ToIntFunction<? super C> commandVersion = builder.commandVersion;
         commands = new CommandSender<>(
@@ -205,10 +211,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         world.random()::nextLong,
                         builder.maxEntryBytes,
                         setting -> setting),
-                new PendingRequests(
-                        new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor)),
-                        builder.maxPendingBytes,
-                        builder.requestTimeout),
+                new PendingRequests(origin, builder.maxPendingBytes, builder.requestTimeout),
                 VersionGate.ofClient(route, route.cluster()::id));
     }
 
@@ -274,6 +277,15 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         return new ClientSession<>(commands, SessionWindow.resumed(id, nextSequence));
     }
 
+    /**
+     * Asks a member whether this client may administer the cluster. That is so unless the members have {@link
+     * RaftBuilder#certificateRoles}, and this client's certificate is neither an administrator's nor a member's. The future fails
+     * like those of {@link ClusterClient} if the member refuses, or none answers.
+     */
+    public CompletableFuture<?> checkAdministrator() {
+        return operatorCalls.checkAdministrator();
+    }
+
     /** The members as one of them listed them last; empty before the first request is answered. */
     public List<Member> members() {
         return route.members().members();
@@ -282,6 +294,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     /** Closes the client. Requests that are under way may be done or not. */
     @Override
     public void close() {
+        operatorCalls.close();
         route.close();
     }
 }

@@ -169,6 +169,7 @@ class WaitsInApplyTest {
                 ClusterClient operator = ClusterClient.open(List.of(other.raftAddress()));
                 ClusterClient own = ClusterClient.open(List.of(raft.raftAddress()))) {
             Map<String, Request> requests = Map.ofEntries(
+                    entry("RaftClient.checkAdministrator/0", client::checkAdministrator),
                     entry("RaftClient.propose/1", () -> client.propose("x")),
                     entry("RaftClient.propose/2", () -> client.propose("x", PATIENCE)),
                     entry("RaftClient.query/1", () -> client.query("x")),

@@ -126,7 +126,7 @@ public interface Store extends AutoCloseable {
             client.accept(builder);
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
             RaftClient<Request, Reply> opened = builder.open(reserved(actual));
-            return open(new RemoteCluster(opened), actual, () -> CompletableFuture.completedFuture(true));
+            return open(new RemoteCluster(opened), actual, opened::checkAdministrator);
         }
 
         /** The world of the member or the client, whose futures must not wait behind the application's callbacks. */

@@ -184,5 +184,10 @@ public enum Invariant {
      */
     PERMITS_SUFFICE,
     /** A request for a lock or a permit leaves no key behind when its future is cancelled, at whatever moment. */
-    CANCELLING_FREES
+    CANCELLING_FREES,
+    /**
+     * An operator frees only the hold whose token is named. A connected holder notices that in time, and keeps its other
+     * locks.
+     */
+    FREED_HOLDS_END
 }

@@ -56,6 +56,8 @@ class SimulationTest {
             List.of("Raft.session/2", "RaftClient.session/2"),
             "the store's simulation waits for locks and events by it",
             List.of("RaftClient.poll/2"),
+            "is a part of ClusterClient.status, and only certificates make it fail",
+            List.of("RaftClient.checkAdministrator/0"),
             "has no deadline; the simulation learns of every stop by it",
             List.of("Raft.stopped/0"));
 

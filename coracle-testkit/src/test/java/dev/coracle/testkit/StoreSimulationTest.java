@@ -9,6 +9,7 @@ import dev.coracle.store.FencedReadWriteLock;
 import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Keys;
+import dev.coracle.store.LockDirectory;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.Watch;
@@ -26,8 +27,7 @@ class StoreSimulationTest {
 
     /** Why some public calls are no operations of the simulation. */
     private static final Map<String, List<String>> REASONS = Map.of(
-            "returns what this process knows, and asks nobody",
-                    List.of("Store.activity/0", "Store.locks/0", "Store.member/0"),
+            "returns what this process knows, and asks nobody", List.of("Store.activity/0", "Store.member/0"),
             "always throws", List.of("FencedLock.newCondition/0"));
 
     private static final List<SeedReport> REPORTS = new ArrayList<>();
@@ -56,6 +56,7 @@ class StoreSimulationTest {
                 FencedReadWriteLock.class,
                 FencedSemaphore.class,
                 Hold.class,
+                LockDirectory.class,
                 Election.class,
                 StoreMap.class,
                 Counter.class,

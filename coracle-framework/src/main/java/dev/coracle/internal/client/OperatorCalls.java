@@ -90,6 +90,15 @@ public final class OperatorCalls {
         return run(timeout, () -> find().thenCompose(this::reports));
     }
 
+    /** Asks one member for its status, which members of all versions tell only to administrators. */
+    public CompletableFuture<Boolean> checkAdministrator() {
+        return run(
+                timeout,
+                () -> find().thenCompose(
+                                found -> call(found.clusterId(), found.address(), CallKind.STATUS, new byte[0], timeout))
+                        .thenApply(status -> true));
+    }
+
     private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
         // An unresponsive member must be reported as such before the whole request times out.
         Duration statusTimeout = Collections.min(List.of(StatusCall.TIMEOUT, timeout.dividedBy(2)));

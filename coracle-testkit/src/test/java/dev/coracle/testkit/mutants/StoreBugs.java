@@ -20,6 +20,12 @@ final class StoreBugs {
                     "lease.confirm(renewal.sentNanos);",
                     "lease.confirm(scheduler.nanoTime());"),
             bug(
+                    "a holder does not look for its keys",
+                    Invariant.FREED_HOLDS_END,
+                    "lock/LeaseKeeper.java",
+                    "checks.tick();",
+                    ""),
+            bug(
                     "revisions do not jump in a restored cluster",
                     Invariant.TOKENS_RISE,
                     "model/Transition.java",

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.RaftException;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Contender;
 import dev.coracle.store.KeyValue;
@@ -10,6 +11,7 @@ import dev.coracle.store.LockState;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Names;
 import java.util.ArrayList;
@@ -109,7 +111,7 @@ public final class QueueDirectory implements LockDirectory {
     @Override
     public CompletableFuture<Optional<Contender>> free(String name, long token) {
         Names.check(name);
-        return scheduler.forApplication(roleCheck.get()
+        return scheduler.forApplication(requireAdministrator()
                 .thenCompose(allowed -> queues(name))
                 .thenCompose(queues -> each(queues, queue -> free(queue, token)))
                 .thenApply(freed -> freed.stream().flatMap(Optional::stream).findFirst()));
@@ -132,7 +134,20 @@ public final class QueueDirectory implements LockDirectory {
 
     @Override
     public CompletableFuture<Long> revoke(long lease) {
-        return scheduler.forApplication(roleCheck.get().thenCompose(allowed -> keys.revoke(lease)));
+        return scheduler.forApplication(requireAdministrator().thenCompose(allowed -> keys.revoke(lease)));
+    }
+
+    private CompletableFuture<?> requireAdministrator() {
+        return roleCheck.get().exceptionallyCompose(failure -> {
+            Throwable cause = Failures.cause(failure);
+            return CompletableFuture.failedFuture(new RaftException(
+                    RaftException.Kind.REFUSED,
+                    RaftException.Certainty.NOT_DONE,
+                    null,
+                    "nothing was changed, since no member has confirmed that this client may administer the cluster: "
+                            + cause.getMessage(),
+                    cause));
+        });
     }
 
     /** The results for all items in their order, of which only a few are under way at once. */

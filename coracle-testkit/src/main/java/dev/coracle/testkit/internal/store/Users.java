@@ -82,7 +82,8 @@ public final class Users {
         List<User.Operation> filling = rules.smallHeaps ? fills.all() : List.of();
         LockOperations locks = new LockOperations(context, holds, rules, () -> !active);
         SharingOperations sharing = new SharingOperations(context, holds, rules);
-        operations = Stream.of(locks.all(), sharing.all(), maps.all(), keys.all(), watches.all(), filling)
+        DirectoryOperations directory = new DirectoryOperations(context, rules);
+        operations = Stream.of(locks.all(), sharing.all(), maps.all(), keys.all(), watches.all(), directory.all(), filling)
                 .flatMap(List::stream)
                 .toList();
     }

@@ -1,0 +1,165 @@
+package dev.coracle.testkit.internal.store;
+
+import dev.coracle.store.Contender;
+import dev.coracle.store.Hold;
+import dev.coracle.store.HoldLostException;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.LockDirectory;
+import dev.coracle.store.LockState;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.Keyspace;
+import dev.coracle.store.internal.model.Names;
+import dev.coracle.testkit.Invariant;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+
+/**
+ * The operations of an operator, who lists the locks of {@link LockOperations} and frees locks. Freeing breaks mutual exclusion
+ * on purpose, so it uses locks of its own.
+ */
+final class DirectoryOperations {
+    /** A call of the directory makes several requests, one after the other. */
+    private static final int TIMEOUTS = 20;
+
+    private final UserContext context;
+    private final Users.Rules rules;
+    private long names;
+
+    DirectoryOperations(UserContext context, Users.Rules rules) {
+        this.context = context;
+        this.rules = rules;
+    }
+
+    List<User.Operation> all() {
+        return List.of(this::inspect, this::free);
+    }
+
+    /** Checks that each listed lock shows its queue as it was at some moment of the call. */
+    private void inspect(User user, SplittableRandom random) throws InterruptedException {
+        int from = user.journal.newest();
+        List<LockState> locks = join(
+                        user, "LockDirectory.list/3", directory(user).list(LockOperations.PREFIX, "", 1 + random.nextInt(3)))
+                .locks();
+        if (!locks.isEmpty() && random.nextBoolean()) {
+            from = user.journal.newest();
+            locks = join(user, "LockDirectory.find/1", directory(user).find(locks.get(0).name()));
+        }
+        for (LockState lock : locks) {
+            List<Long> listed = Stream.concat(lock.holders().stream(), lock.waiters().stream())
+                    .map(Contender::token)
+                    .toList();
+            boolean seen = user.journal
+                    .where(from, keys -> queueOf(keys, lock.name()).equals(listed))
+                    .findAny()
+                    .isPresent();
+            if (!user.generation.isOver && lock.unlisted() == 0 && (!seen || lock.holders().size() != 1)) {
+                context.violated(Invariant.STORE_CONTRACT, user + " is shown a queue that never was: " + lock);
+            }
+        }
+    }
+
+    private static List<Long> queueOf(Keyspace keys, String lock) {
+        return keys.ascending(Span.prefix(Names.escape(lock) + "/")).stream()
+                .map(KeyValue::createRevision)
+                .sorted()
+                .toList();
+    }
+
+    private void free(User user, SplittableRandom random) throws InterruptedException {
+        String name = "freed-" + names++;
+        if (random.nextInt(3) == 0) {
+            freeForeign(user, name);
+            return;
+        }
+        Hold kept = user.call("FencedLock.acquire/0", User.UNLIMITED, user.store.lock(name + "-kept")::acquire);
+        try {
+            Hold hold = user.call("FencedLock.acquire/0", User.UNLIMITED, user.store.lock(name)::acquire);
+            try {
+                takeAway(user, name, hold.token(), kept.token());
+                awaitLoss(user, hold, random);
+            } finally {
+                var unused = close(user, hold);
+            }
+        } finally {
+            if (close(user, kept).contains("by an operator") && !user.generation.isOver) {
+                context.violated(Invariant.FREED_HOLDS_END, "the " + kept + " is lost, though another one was freed");
+            }
+        }
+    }
+
+    /** Frees a lock as etcd's clients make it, and revokes its lease. */
+    private void freeForeign(User user, String name) throws InterruptedException {
+        long lease = user.join("Keys.grant/1", user.keys().grant(rules.ttl())).id();
+        Op.Put put = Op.put(name + "/" + Long.toHexString(lease), "").withLease(lease);
+        long token = user.join("Keys.put/1", user.keys().put(put)).revision();
+        if (takeAway(user, name, token, token - 1).filter(holder -> holder.warning().isEmpty()).isPresent()) {
+            context.violated(Invariant.FREED_HOLDS_END, name + " of a foreign holder is freed without a warning");
+        }
+        var unused = join(user, "LockDirectory.revoke/1", directory(user).revoke(lease));
+    }
+
+    private Optional<Contender> takeAway(User user, String name, long token, long wrongToken) throws InterruptedException {
+        if (join(user, "LockDirectory.free/2", directory(user).free(name, wrongToken)).isPresent() && !user.generation.isOver) {
+            context.violated(Invariant.FREED_HOLDS_END, name + " with token " + token + " is freed by " + wrongToken);
+        }
+        Optional<Contender> freed = join(user, "LockDirectory.free/2", directory(user).free(name, token));
+        if (!user.generation.isOver && !queueOf(user.journal.keys(), name).isEmpty()) {
+            context.violated(Invariant.FREED_HOLDS_END, name + " is still held after it was freed");
+        }
+        return freed;
+    }
+
+    /**
+     * Checks that a freed hold ends while its process is connected, which quick answers to reads show. It has half the TTL, and
+     * a quarter more since the clocks drift and one of the holder's own reads may be lost.
+     */
+    private void awaitLoss(User user, Hold hold, SplittableRandom random) throws InterruptedException {
+        Duration ttl = rules.ttl();
+        long deadlineNanos = context.nowNanos() + ttl.toNanos() / 4 * 3;
+        while (hold.isValid() && !rules.breaksLeases() && !user.generation.isOver) {
+            long startNanos = context.nowNanos();
+            if (startNanos > deadlineNanos) {
+                context.violated(Invariant.FREED_HOLDS_END, "the freed " + hold + " of " + user + " stays valid");
+                return;
+            }
+            var unused = user.join("Keys.get/1", user.keys().get(Op.get(hold.guard().span())));
+            user.rest(ttl.dividedBy(20), random);
+            if (context.nowNanos() - startNanos > ttl.toNanos() / 10) {
+                return;
+            }
+        }
+    }
+
+    /** Returns why the hold was lost; empty if it was not. */
+    private static String close(User user, Hold hold) throws InterruptedException {
+        return user.call("Hold.close/0", User.UNLIMITED, () -> {
+            try {
+                hold.close();
+                return "";
+            } catch (HoldLostException e) {
+                return String.valueOf(e.getMessage());
+            }
+        });
+    }
+
+    private static LockDirectory directory(User user) {
+        return user.local("Store.locks/0", user.store.locks());
+    }
+
+    private static <T> T join(User user, String call, CompletableFuture<T> future) throws InterruptedException {
+        return user.request(call, TIMEOUTS, () -> {
+            user.process.await(future);
+            try {
+                return future.join();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
+        });
+    }
+}
