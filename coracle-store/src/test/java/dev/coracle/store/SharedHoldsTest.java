@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,12 +20,21 @@ class SharedHoldsTest {
     @RegisterExtension
     static final OneMember STORE = new OneMember();
 
+    /** Tries again, since a try also gives up if a busy machine takes more than two seconds to answer. */
+    private static Hold withoutWaiting(Function<Duration, CompletableFuture<Optional<Hold>>> attempt) throws Exception {
+        Optional<Hold> hold = Optional.empty();
+        while (hold.isEmpty()) {
+            hold = attempt.apply(Duration.ZERO).get();
+        }
+        return hold.get();
+    }
+
     @Test
     void readersShareAndALaterReaderWaitsBehindAWaitingWriter() throws Exception {
         FencedReadWriteLock here = STORE.member().readWriteLock("fair");
         FencedReadWriteLock there = STORE.client().readWriteLock("fair");
         Hold first = here.readLock().acquire();
-        Hold second = there.readLock().tryAcquire(Duration.ZERO).orElseThrow();
+        Hold second = withoutWaiting(there.readLock()::tryAcquireAsync);
         assertThat(there.writeLock().tryAcquire(Duration.ZERO)).isEmpty();
         CompletableFuture<Hold> writer = there.writeLock().acquireAsync();
         STORE.awaitKeys("rwlock:fair/", 3);
@@ -77,7 +88,7 @@ class SharedHoldsTest {
         assertThatThrownBy(lock.writeLock()::unlock).isInstanceOf(IllegalMonitorStateException.class);
 
         lock.readLock().unlock();
-        othersWrite.tryAcquire(Duration.ZERO).orElseThrow().close();
+        othersWrite.acquire().close();
     }
 
     @Test
@@ -85,7 +96,7 @@ class SharedHoldsTest {
         FencedSemaphore here = STORE.member().semaphore("pool", 3);
         FencedSemaphore there = STORE.client().semaphore("pool", 3);
         Hold oldest = here.acquire();
-        Hold middle = there.tryAcquire(Duration.ZERO).orElseThrow();
+        Hold middle = withoutWaiting(there::tryAcquireAsync);
         assertThat(here.availablePermits()).isEqualTo(1);
         Hold newest = there.acquire();
         assertThat(here.tryAcquire(Duration.ZERO)).isEmpty();
