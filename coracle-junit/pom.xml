@@ -8,13 +8,14 @@
   </parent>
   <artifactId>coracle-junit</artifactId>
   <name>Coracle JUnit</name>
-  <description>An extension for JUnit 5 and 6 that gives a test a cluster of three members in memory.</description>
+  <description>Extensions for JUnit 5 and 6 that give a test a cluster of three members, or a store, in memory.</description>
   <properties>
     <!-- Most of the time goes into the first cluster of a JVM. -->
     <coracle.test.forks>1</coracle.test.forks>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><optional>true</optional></dependency>
     <!-- The tests of an application bring their own JUnit, of version 5 or 6. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -12,6 +12,7 @@ module dev.coracle.store {
             dev.coracle.testkit;
     exports dev.coracle.store.internal.facade to
             dev.coracle.etcd,
+            dev.coracle.junit,
             dev.coracle.testkit;
     exports dev.coracle.store.internal.member to
             dev.coracle.etcd,

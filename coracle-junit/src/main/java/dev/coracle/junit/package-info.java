@@ -1,4 +1,7 @@
-/** A cluster of three members in memory for tests with JUnit: {@link dev.coracle.junit.RaftClusterExtension}. */
+/**
+ * For tests with JUnit: a cluster of three members in memory, {@link dev.coracle.junit.RaftClusterExtension}, and a store,
+ * {@link dev.coracle.junit.StoreExtension}.
+ */
 @NullMarked
 package dev.coracle.junit;
 

@@ -12,7 +12,14 @@ import java.util.stream.Collectors;
 final class ClusterJson {
     private ClusterJson() {}
 
-    static String of(String cluster, long self, boolean readOnly, List<MemberReport> reports, RecentHistory history) {
+    /** @param store the figures of the store, as JSON */
+    static String of(
+            String cluster,
+            long self,
+            boolean readOnly,
+            List<MemberReport> reports,
+            RecentHistory history,
+            String store) {
         ClusterHealth health = new ClusterHealth(reports);
         RecentHistory.Load load = history.load();
         List<SnapshotTransfer> transfers =
@@ -24,6 +31,7 @@ final class ClusterJson {
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterJson::transfer)
+                + ",\"store\":" + store
                 + ",\"entriesPerSecond\":" + Arrays.toString(load.entries())
                 + ",\"commitMicros\":" + Arrays.toString(load.commitMicros())
                 + ",\"events\":" + array(history.events(), ClusterJson::event) + "}";
@@ -67,16 +75,16 @@ final class ClusterJson {
                 + ",\"text\":" + quoted(event.text()) + "}";
     }
 
-    private static <T> String array(List<T> items, Function<T, String> format) {
+    static <T> String array(List<T> items, Function<T, String> format) {
         return items.stream().map(format).collect(Collectors.joining(",", "[", "]"));
     }
 
-    private static String word(Enum<?> value) {
+    static String word(Enum<?> value) {
         return quoted(value.name().toLowerCase(Locale.ROOT));
     }
 
     /** A text as a string of JSON (RFC 8259 §7). */
-    private static String quoted(String text) {
+    static String quoted(String text) {
         StringBuilder quoted = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  *     promote}, {@code demote}, {@code remove}</td></tr>
  * </table>
  *
+ * <p>{@link StoreStatusPage} makes the page of a store, which also shows its locks.
+ *
  * <p>The page authenticates nobody: who may see it may act. Serve it where the port of the members would be served.
  */
 public final class StatusPage {
@@ -41,23 +43,24 @@ public final class StatusPage {
     private static final String HTML = "text/html; charset=utf-8";
     private static final Pattern ACTION = Pattern.compile("/cluster/(\\d{1,20})/([a-z]+)");
 
-    private final Raft<?, ?, ?> raft;
-    private final RecentHistory history;
-    private final MemberEvents memberEvents;
-    private final String page = resource("status-page.html")
+    private static final String DOCUMENT = resource("status-page.html")
             .replace("/* status-page.css */", resource("status-page.css"))
-            .replace("/* status-page.js */", resource("status-page.js"));
+            .replace("/* status-page.js */", resource("status-page.js") + resource("status-page-store.js"));
+
+    private final Raft<?, ?, ?> raft;
+    private final MemberObserver observer;
+    private final @Nullable PageSection store;
     private final boolean readOnly;
 
     /** @param observer the one that {@code raft} was built with */
     public StatusPage(Raft<?, ?, ?> raft, MemberObserver observer) {
-        this(raft, observer.history, observer.memberEvents, false);
+        this(raft, observer, null, false);
     }
 
-    private StatusPage(Raft<?, ?, ?> raft, RecentHistory history, MemberEvents memberEvents, boolean readOnly) {
+    StatusPage(Raft<?, ?, ?> raft, MemberObserver observer, @Nullable PageSection store, boolean readOnly) {
         this.raft = raft;
-        this.history = history;
-        this.memberEvents = memberEvents;
+        this.observer = observer;
+        this.store = store;
         this.readOnly = readOnly;
     }
 
@@ -74,7 +77,7 @@ public final class StatusPage {
 
     /** The same page without buttons. It refuses all actions with status 403. */
     public StatusPage readOnly() {
-        return new StatusPage(raft, history, memberEvents, true);
+        return new StatusPage(raft, observer, store, true);
     }
 
     /**
@@ -98,20 +101,27 @@ public final class StatusPage {
     /** Answers a {@code GET} request. */
     public CompletableFuture<Response> get(String path) {
         if (path.equals(PAGE)) {
-            return CompletableFuture.completedFuture(new Response(200, HTML, page));
+            return CompletableFuture.completedFuture(new Response(200, HTML, DOCUMENT));
         }
-        return path.equals(DATA) ? data() : CompletableFuture.completedFuture(text(404, "there is no " + path));
+        return path.equals(DATA) ? data() : orNotFound(store == null ? null : store.get(path), path);
+    }
+
+    private static CompletableFuture<Response> orNotFound(@Nullable CompletableFuture<Response> answer, String path) {
+        return answer == null ? CompletableFuture.completedFuture(text(404, "there is no " + path)) : answer;
     }
 
     private CompletableFuture<Response> data() {
-        long changesBefore = memberEvents.changes();
+        long changesBefore = observer.memberEvents.changes();
         return raft.reports().handle((reports, failure) -> {
             if (failure != null) {
                 return failed(failure);
             }
-            memberEvents.reported(reports, changesBefore);
+            observer.memberEvents.reported(reports, changesBefore);
+            String figures = store == null ? "null" : store.summary();
             return new Response(
-                    200, "application/json", ClusterJson.of(raft.clusterName(), raft.id(), readOnly, reports, history));
+                    200,
+                    "application/json",
+                    ClusterJson.of(raft.clusterName(), raft.id(), readOnly, reports, observer.history, figures));
         });
     }
 
@@ -141,7 +151,7 @@ public final class StatusPage {
             }
         }
         return done == null
-                ? CompletableFuture.completedFuture(text(404, "there is no " + path))
+                ? orNotFound(store == null ? null : store.act(path), path)
                 : done.handle((result, failure) -> failure == null ? text(200, "done") : failed(failure));
     }
 
@@ -156,13 +166,13 @@ public final class StatusPage {
         };
     }
 
-    private static Response failed(Throwable thrown) {
+    static Response failed(Throwable thrown) {
         RaftException failure = RaftException.of(thrown);
         boolean refused = failure.certainty() == RaftException.Certainty.NOT_DONE;
         return text(refused ? 409 : 503, String.valueOf(failure.getMessage()));
     }
 
-    private static Response text(int status, String text) {
+    static Response text(int status, String text) {
         return new Response(status, "text/plain; charset=utf-8", text + '\n');
     }
 }

@@ -40,7 +40,18 @@ function duration(seconds) {
 }
 
 function bytes(count) {
-  return count >= 1e9 ? `${number(count / 1e9)} GB` : `${number(count / 1e6)} MB`;
+  const [size, unit] = [[1e9, 'GB'], [1e6, 'MB'], [1e3, 'kB']].find(([size]) => count >= size) ?? [1, 'B'];
+  return `${number(count / size)} ${unit}`;
+}
+
+function moment(time) {
+  return day(time) === day(new Date()) ? clock(time) : `${day(time)}, ${clock(time)}`;
+}
+
+/** Spells out the characters by which somebody's text could break lines or reverse the text around it. */
+function visible(text) {
+  const escape = character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, escape);
 }
 
 // ---- updates in place, which keep the selection and the focus
@@ -110,6 +121,7 @@ function render() {
     showMember(card, member, stale);
     showButtons(card, member);
   });
+  showStore();
   setRows(find('#events'), '#event', data.events, event => event.time + event.text, showEvent);
   showChart(find('#entries'), data.entriesPerSecond, 'No entries in the last five minutes');
   showChart(find('#commits'), data.commitMicros.map(micros => micros / 1000), 'None measured; only the leader does');
@@ -165,10 +177,9 @@ function showButtons(card, member) {
 }
 
 function showEvent(row, event) {
-  const time = new Date(event.time);
   row.dataset.severity = event.severity;
-  setText(find('time', row), day(time) === day(new Date()) ? clock(time) : `${day(time)}, ${clock(time)}`);
-  setText(find('span', row), event.text);
+  setText(find('time', row), moment(new Date(event.time)));
+  setText(find('span', row), visible(event.text));
 }
 
 function showChart(chart, values, emptyText) {
@@ -203,18 +214,23 @@ async function request(path, timeoutMillis, options) {
 }
 
 async function act(id, button, output) {
-  if (!confirm(QUESTIONS[button.name](id))) return;
+  if (confirm(QUESTIONS[button.name](id))) await post(`cluster/${id}/${button.name}`, button.textContent, output);
+}
+
+/** Sends an action, shows its outcome, and resolves to whether it was done. */
+async function post(path, title, output) {
   const report = (severity, text) => {
     output.dataset.severity = severity;
-    setText(output, `${button.textContent}: ${text}`);
+    setText(output, `${title}: ${text}`);
   };
   report('warning', 'working …');
   // OriginGuard accepts Coracle-Request even if a proxy has rewritten Host.
   const headers = {'Coracle-Request': '1', 'Content-Type': 'application/json'};
-  const {status, text} = await request(`cluster/${id}/${button.name}`, ACTION_TIMEOUT_MILLIS, {method: 'POST', headers});
+  const {status, text} = await request(path, ACTION_TIMEOUT_MILLIS, {method: 'POST', headers});
   if (status === 200) report('ok', 'done');
   else if (status >= 400 && status < 500) report('critical', `refused (${text})`);
   else report('warning', `not confirmed (${text})`);
+  return status === 200;
 }
 
 async function poll() {

@@ -7,6 +7,7 @@ import dev.coracle.StartException;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.StoreMetrics;
+import dev.coracle.metrics.StoreStatusPage;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.DaemonThreads;
 import dev.coracle.server.internal.base.Loggers;
@@ -91,7 +92,7 @@ public class StoreCommand implements Callable<Integer> {
                         : clients.metrics(meters::scrape).start(store)) {
             Raft<?, ?, ?> raft = store.member().orElseThrow();
             if (web != null) {
-                web.serve(raft, observer, new StoreMetrics(store));
+                web.serve(raft, observer, new StoreMetrics(store), StoreStatusPage.of(store, observer));
             }
             if (maxStateBytes != null) {
                 DaemonThreads.named("store-limit")

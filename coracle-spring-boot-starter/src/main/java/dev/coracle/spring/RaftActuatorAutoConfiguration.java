@@ -52,11 +52,12 @@ class RaftActuatorAutoConfiguration {
         @Bean
         @ConditionalOnAvailableEndpoint
         StatusEndpoint coracleEndpoint(
-                Raft<?, ?, ?> raft, ObjectProvider<MemberObserver> observer, Environment environment) {
+                Raft<?, ?, ?> raft,
+                ObjectProvider<MemberObserver> observer,
+                ObjectProvider<StorePage> store,
+                Environment environment) {
             StatusPage page = new StatusPage(raft, observer.getIfUnique(MemberObserver::new));
-            // Exposing "*" must not be enough to let visitors remove members.
-            String access = environment.getProperty("management.endpoint.coracle.access", "read-only");
-            return new StatusEndpoint(access.equalsIgnoreCase("unrestricted") ? page : page.readOnly());
+            return new StatusEndpoint(page, store.getIfAvailable(), environment);
         }
     }
 

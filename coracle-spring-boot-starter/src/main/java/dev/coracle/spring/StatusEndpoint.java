@@ -1,9 +1,14 @@
 package dev.coracle.spring;
 
+import dev.coracle.metrics.MonitoringEndpoints.Response;
 import dev.coracle.metrics.StatusPage;
+import dev.coracle.metrics.StoreStatusPage;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint;
+import org.springframework.core.env.Environment;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -11,39 +16,70 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestHeader;
 
-/** The status page as the Actuator endpoint {@code coracle}, for Spring MVC and WebFlux. Not final: aspects may proxy it. */
+/**
+ * The status pages as the Actuator endpoint {@code coracle}, for Spring MVC and WebFlux. The store's page is below {@code
+ * /store}, and also at the top if the application has no member of its own. Not final: aspects may proxy it.
+ */
 @SuppressWarnings("removal") // Operations of a WebEndpoint get no headers, which the check for foreign forms needs.
 @RestControllerEndpoint(id = "coracle")
 class StatusEndpoint {
-    private final StatusPage page;
+    private static final String STORE = "/{store:store}";
+    private static final String ACTION = "/{subject:cluster|locks}/{first}/{second}";
+    private static final String LIST = "/locks/list/{which}";
 
-    StatusEndpoint(StatusPage page) {
-        this.page = page;
+    private static final Response NO_MEMBER = new Response(
+            404,
+            "text/plain; charset=utf-8",
+            "this process is no member of a store; open the status page of a member\n");
+
+    private final @Nullable StatusPage ofApplication;
+    private final @Nullable StatusPage ofStore;
+    private final boolean readOnly;
+
+    StatusEndpoint(@Nullable StatusPage ofApplication, @Nullable StorePage store, Environment environment) {
+        this.ofApplication = ofApplication;
+        this.ofStore = store == null ? null : store.create();
+        // Exposing "*" must not be enough to let visitors remove members or free locks.
+        readOnly = !"unrestricted".equalsIgnoreCase(environment.getProperty("management.endpoint.coracle.access"));
     }
 
-    @GetMapping
-    CompletableFuture<ResponseEntity<byte[]>> page(@RequestHeader HttpHeaders headers) {
-        return answer("GET", StatusPage.PAGE, headers);
+    @GetMapping({"", STORE})
+    CompletableFuture<ResponseEntity<byte[]>> page(
+            @PathVariable Map<String, String> parts, @RequestHeader HttpHeaders headers) {
+        return answer("GET", StatusPage.PAGE, parts, headers);
     }
 
-    @GetMapping(StatusPage.DATA)
-    CompletableFuture<ResponseEntity<byte[]>> data(@RequestHeader HttpHeaders headers) {
-        return answer("GET", StatusPage.DATA, headers);
+    @GetMapping({StatusPage.DATA, STORE + StatusPage.DATA})
+    CompletableFuture<ResponseEntity<byte[]>> data(
+            @PathVariable Map<String, String> parts, @RequestHeader HttpHeaders headers) {
+        return answer("GET", StatusPage.DATA, parts, headers);
     }
 
-    @PostMapping("/cluster/{id}/{action}")
+    @GetMapping({StoreStatusPage.LOCKS, STORE + StoreStatusPage.LOCKS, LIST, STORE + LIST})
+    CompletableFuture<ResponseEntity<byte[]>> locks(
+            @PathVariable Map<String, String> parts, @RequestHeader HttpHeaders headers) {
+        String which = parts.get("which");
+        return answer("GET", which == null ? StoreStatusPage.LOCKS : "/locks/list/" + which, parts, headers);
+    }
+
+    @PostMapping({ACTION, STORE + ACTION})
     CompletableFuture<ResponseEntity<byte[]>> act(
-            @PathVariable("id") String id, @PathVariable("action") String action, @RequestHeader HttpHeaders headers) {
-        return answer("POST", "/cluster/" + id + "/" + action, headers);
+            @PathVariable Map<String, String> parts, @RequestHeader HttpHeaders headers) {
+        String path = "/" + parts.get("subject") + "/" + parts.get("first") + "/" + parts.get("second");
+        return answer("POST", path, parts, headers);
     }
 
-    private CompletableFuture<ResponseEntity<byte[]>> answer(String method, String path, HttpHeaders headers) {
-        return page.answer(method, path, headers::getFirst)
-                .thenApply(response -> ResponseEntity.status(response.status())
-                        .header(HttpHeaders.CONTENT_TYPE, response.contentType())
-                        .header(HttpHeaders.CACHE_CONTROL, "no-store")
-                        .header("X-Content-Type-Options", "nosniff")
-                        .header("X-Frame-Options", "DENY")
-                        .body(response.body().getBytes(StandardCharsets.UTF_8)));
+    private CompletableFuture<ResponseEntity<byte[]>> answer(
+            String method, String path, Map<String, String> parts, HttpHeaders headers) {
+        StatusPage page = ofApplication == null || parts.containsKey("store") ? ofStore : ofApplication;
+        CompletableFuture<Response> answer = page == null
+                ? CompletableFuture.completedFuture(NO_MEMBER)
+                : (readOnly ? page.readOnly() : page).answer(method, path, headers::getFirst);
+        return answer.thenApply(response -> ResponseEntity.status(response.status())
+                .header(HttpHeaders.CONTENT_TYPE, response.contentType())
+                .header(HttpHeaders.CACHE_CONTROL, "no-store")
+                .header("X-Content-Type-Options", "nosniff")
+                .header("X-Frame-Options", "DENY")
+                .body(response.body().getBytes(StandardCharsets.UTF_8)));
     }
 }

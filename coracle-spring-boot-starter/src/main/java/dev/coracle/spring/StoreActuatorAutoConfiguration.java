@@ -4,21 +4,26 @@ import dev.coracle.Raft;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StoreMetrics;
+import dev.coracle.metrics.StoreStatusPage;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.http.ResponseEntity;
 
-/** Adds health, probes and metrics for a store, where the application has the libraries for that. */
+/** Adds health, probes, metrics and the status page for a store, where the application has the libraries for that. */
 @AutoConfiguration(after = {StoreAutoConfiguration.class, RaftActuatorAutoConfiguration.class})
 @ConditionalOnClass(Store.class)
 @ConditionalOnSingleCandidate(Store.class)
@@ -42,6 +47,31 @@ class StoreActuatorAutoConfiguration {
             Store store, ApplicationEventPublisher events, ObjectProvider<ApplicationAvailability> availability) {
         return LivenessReporter.after(
                 availability, store.member().map(Raft::stopped).orElse(null), events);
+    }
+
+    /** The status page, once the application exposes it. An application with its own member has the endpoint already. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication
+    @ConditionalOnClass(
+            value = {ConditionalOnAvailableEndpoint.class, ResponseEntity.class},
+            name = "org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint")
+    static class Page {
+        @Bean
+        StorePage coracleStorePage(Store store, ObjectProvider<StoreObserver> observer) {
+            return () -> store.member().isEmpty()
+                    ? null
+                    : StoreStatusPage.of(
+                            store,
+                            observer.getIfUnique(() -> new StoreObserver(new MemberObserver()))
+                                    .observer());
+        }
+
+        @Bean
+        @ConditionalOnMissingBean
+        @ConditionalOnAvailableEndpoint
+        StatusEndpoint coracleStoreEndpoint(StorePage store, Environment environment) {
+            return new StatusEndpoint(null, store, environment);
+        }
     }
 
     /** Health for Spring Boot 3. */

@@ -54,6 +54,7 @@ public class StoreAutoConfiguration {
             RaftProperties properties = shared.store();
             try {
                 PropertyCheck.run(Group.STORE, properties, environment, false);
+                StoreCheck.warnOfDisk(properties, environment);
                 StoreCheck.run(properties, application.getIfAvailable());
                 Store.Builder builder = Store.builder();
                 RaftProperties.set(own.leaseTtl(), builder::leaseTtl);

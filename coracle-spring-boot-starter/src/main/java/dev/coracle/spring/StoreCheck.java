@@ -4,6 +4,8 @@ import dev.coracle.codec.Dialect;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
 
 /** Refuses properties of a store that contradict each other, or those of the application's own member. */
 final class StoreCheck {
@@ -32,6 +34,26 @@ final class StoreCheck {
                             "the store uses no TLS: {} does not apply to it; set {}",
                             Group.APPLICATION.nameOf(RaftProperties.Ssl.BUNDLE),
                             Group.STORE.nameOf(RaftProperties.Ssl.BUNDLE));
+        }
+    }
+
+    /** Warns if a test seems to expect {@code coracle.in-memory} to keep the store off its disk. */
+    static void warnOfDisk(RaftProperties store, Environment environment) {
+        String ofApplication = Group.APPLICATION.nameOf("inMemory");
+        String ofStore = Group.STORE.nameOf("inMemory");
+        Binder binder = Binder.get(environment);
+        // As a text: without a state machine nothing else reads it, so no value may fail the start.
+        if (store.dataDirectory() != null
+                && binder.bind(ofApplication, String.class).orElse("").matches("(?i)true|on|yes|1")
+                && !binder.bind(ofStore, String.class).isBound()) {
+            LoggerFactory.getLogger(StoreCheck.class)
+                    .warn(
+                            "the store keeps its data in {}: {} does not apply to it; for a test set {}=true and"
+                                    + " {}=127.0.0.1:0",
+                            store.dataDirectory(),
+                            ofApplication,
+                            ofStore,
+                            Group.STORE.nameOf("raftAddress"));
         }
     }
 

@@ -3,10 +3,12 @@ package dev.coracle.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Raft;
+import dev.coracle.store.Hold;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -76,10 +78,13 @@ class ActuatorTest {
     }
 
     @Test
-    void aStoreBesideTheStateMachineHasItsOwnHealthAndMetrics() {
+    void aStoreBesideTheStateMachineHasItsOwnHealthMetricsAndPage() {
         member.withUserConfiguration(Application.class)
                 .withPropertyValues(StoreAutoConfigurationTest.MEMBER)
-                .withPropertyValues("coracle.tick-interval=20ms", "management.endpoint.health.probes.enabled=true")
+                .withPropertyValues(
+                        "coracle.tick-interval=20ms",
+                        "management.endpoint.health.probes.enabled=true",
+                        "management.endpoints.web.exposure.include=*")
                 .run(context -> {
                     MockMvc web = MockMvcBuilders.webAppContextSetup(context).build();
                     Store store = context.getBean(Store.class);
@@ -102,6 +107,10 @@ class ActuatorTest {
                                     .count())
                             .isPositive();
 
+                    assertThat(get(web, "/coracle/cluster.json").getContentAsString())
+                            .contains("\"store\":null");
+                    assertShowsTheStore(web, "/coracle/store", store, 403);
+
                     AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
                     assertThat(context.getEnvironment().getProperty(READINESS))
                             .isEqualTo("readinessState,coracle,coracleStore");
@@ -109,6 +118,34 @@ class ActuatorTest {
                     store.close();
                     assertThat(get(web, "/health/readiness").getStatus()).isEqualTo(503);
                 });
+    }
+
+    @Test
+    void aStoreAloneHasThePage() {
+        new WebApplicationContextRunner()
+                .withUserConfiguration(Application.class)
+                .withPropertyValues(StoreAutoConfigurationTest.MEMBER)
+                .withPropertyValues(
+                        "management.endpoints.web.exposure.include=coracle",
+                        "management.endpoint.coracle.access=UNRESTRICTED")
+                .run(context -> {
+                    MockMvc web = MockMvcBuilders.webAppContextSetup(context).build();
+                    assertShowsTheStore(web, "/coracle", context.getBean(Store.class), 200);
+                    assertShowsTheStore(web, "/coracle/store", context.getBean(Store.class), 200);
+                });
+    }
+
+    private static void assertShowsTheStore(MockMvc web, String page, Store store, int statusOfFreeing)
+            throws Exception {
+        Hold hold = store.lock("job").acquire();
+        assertThat(get(web, page).getContentType()).startsWith("text/html");
+        assertThat(get(web, page + "/cluster.json").getContentAsString()).contains("\"limitBytes\"");
+        assertThat(get(web, page + "/locks.json").getContentAsString()).contains("\"job\"");
+        assertThat(get(web, page + "/locks/list/~").getContentAsString()).contains("\"job\"");
+        String free = page + "/locks/free/am9i~" + hold.token();
+        assertThat(answer(web, "POST", free, "http://other.example").getStatus())
+                .isEqualTo(403);
+        assertThat(answer(web, "POST", free, "http://localhost").getStatus()).isEqualTo(statusOfFreeing);
     }
 
     @Test
@@ -136,7 +173,9 @@ class ActuatorTest {
         starterOnly
                 .withPropertyValues("management.endpoints.web.exposure.include=*")
                 .run(context -> assertThat(context.getBean(StatusEndpoint.class)
-                                .act("1", "snapshot", new HttpHeaders())
+                                .act(
+                                        Map.of("subject", "cluster", "first", "1", "second", "snapshot"),
+                                        new HttpHeaders())
                                 .join()
                                 .getStatusCode()
                                 .value())

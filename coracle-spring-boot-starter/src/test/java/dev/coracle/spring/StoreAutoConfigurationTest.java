@@ -2,6 +2,9 @@ package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Raft;
 import dev.coracle.StopReason;
 import dev.coracle.store.Store;
@@ -13,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -92,6 +96,25 @@ class StoreAutoConfigurationTest {
                     assertThat(context.getBean(Store.class).counter("farewells").add(0))
                             .isEqualTo(1);
                 });
+    }
+
+    @Test
+    void theApplicationsInMemoryLeavesTheStoreOnItsDiskAndWarns(@TempDir Path folder) {
+        Logger logger = (Logger) LoggerFactory.getLogger(StoreCheck.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            ApplicationContextRunner test = bare.withPropertyValues(
+                    "coracle.in-memory=true",
+                    "coracle.store.raft-address=127.0.0.1:" + TestPorts.take(),
+                    "coracle.store.data-directory=" + folder);
+            test.withPropertyValues(MEMBER).run(context -> assertThat(log.list).isEmpty());
+            test.run(context -> assertThat(folder).isNotEmptyDirectory());
+            assertThat(log.list).singleElement().asString().contains("set coracle.store.in-memory=true");
+        } finally {
+            logger.detachAppender(log);
+        }
     }
 
     @Test

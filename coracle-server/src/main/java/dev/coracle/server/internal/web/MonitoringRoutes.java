@@ -5,6 +5,7 @@ import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.MonitoringEndpoints;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
+import dev.coracle.metrics.StoreStatusPage;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -37,10 +38,14 @@ final class MonitoringRoutes implements AutoCloseable {
         HttpText.answerReads(routes, StatusPage.PAGE, this::show);
         HttpText.answerReads(routes, StatusPage.DATA, this::show);
         routes.post("/cluster/{id}/{action}", this::show);
+        HttpText.answerReads(routes, StoreStatusPage.LOCKS, this::show);
+        HttpText.answerReads(routes, "/locks/list/{which}", this::show);
+        routes.post("/locks/free/{which}", this::show);
+        routes.post("/locks/revoke/{lease}", this::show);
         MonitoringEndpoints.PATHS.forEach(path -> HttpText.answerReads(routes, path, this::monitor));
     }
 
-    void serve(Raft<?, ?, ?> member, MemberObserver observer, MeterBinder stateMeters) {
+    void serve(Raft<?, ?, ?> member, MemberObserver observer, MeterBinder stateMeters, StatusPage page) {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         new RaftMetrics(member, observer).bindTo(registry);
         stateMeters.bindTo(registry);
@@ -54,7 +59,7 @@ final class MonitoringRoutes implements AutoCloseable {
                         new UptimeMetrics())
                 .forEach(meters -> meters.bindTo(registry));
         endpoints.set(new MonitoringEndpoints(member, registry::scrape));
-        statusPage.set(new StatusPage(member, observer));
+        statusPage.set(page);
     }
 
     @Override
@@ -77,10 +82,14 @@ final class MonitoringRoutes implements AutoCloseable {
         pending.answer(
                 context,
                 () -> page.answer(context.req().getMethod(), context.path(), context::header),
-                response -> respond(context, response));
+                // In a frame, another site could trick a visitor into pressing the buttons.
+                response -> respond(context.header("X-Frame-Options", "DENY"), response));
     }
 
     private static void respond(Context context, MonitoringEndpoints.Response response) {
-        context.status(response.status()).contentType(response.contentType()).result(response.body());
+        context.status(response.status())
+                .header("X-Content-Type-Options", "nosniff")
+                .contentType(response.contentType())
+                .result(response.body());
     }
 }

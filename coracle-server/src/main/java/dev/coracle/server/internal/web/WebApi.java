@@ -2,6 +2,7 @@ package dev.coracle.server.internal.web;
 
 import dev.coracle.Raft;
 import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.transport.HostPort;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
@@ -49,7 +50,12 @@ public final class WebApi implements AutoCloseable {
      * @param stateMeters the metrics of its state machine
      */
     public void serve(Raft<?, ?, ?> raft, MemberObserver observer, MeterBinder stateMeters) {
-        monitoring.serve(raft, observer, stateMeters);
+        serve(raft, observer, stateMeters, new StatusPage(raft, observer));
+    }
+
+    /** Begins to answer requests, with a status page that shows more than the members. */
+    public void serve(Raft<?, ?, ?> raft, MemberObserver observer, MeterBinder stateMeters, StatusPage page) {
+        monitoring.serve(raft, observer, stateMeters, page);
         member.serve(raft);
     }
 

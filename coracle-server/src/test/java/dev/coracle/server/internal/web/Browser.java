@@ -92,15 +92,21 @@ final class Browser implements AutoCloseable {
         post("/element/" + element.elements().next().asText() + "/click", Map.of());
     }
 
-    void confirm() throws Exception {
+    /** Accepts the open dialog, and returns its text. */
+    String confirm() throws Exception {
+        String question =
+                send(HttpRequest.newBuilder(URI.create(url + "/alert/text"))).asText();
         post("/alert/accept", Map.of());
+        return question;
     }
 
     private JsonNode post(String path, Map<String, ?> body) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url + path))
-                .POST(HttpRequest.BodyPublishers.ofString(JSON.writeValueAsString(body)))
-                .build();
-        HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
+        return send(HttpRequest.newBuilder(URI.create(url + path))
+                .POST(HttpRequest.BodyPublishers.ofString(JSON.writeValueAsString(body))));
+    }
+
+    private JsonNode send(HttpRequest.Builder request) throws IOException, InterruptedException {
+        HttpResponse<String> response = client.send(request.build(), HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return JSON.readTree(response.body()).path("value");
     }

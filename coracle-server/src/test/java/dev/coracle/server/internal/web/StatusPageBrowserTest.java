@@ -1,22 +1,32 @@
 package dev.coracle.server.internal.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.coracle.Raft;
 import dev.coracle.server.MemstoreMain;
+import dev.coracle.server.StoreMain;
 import dev.coracle.server.internal.memstore.HashStore;
 import dev.coracle.server.internal.memstore.MapCommand;
 import dev.coracle.server.testing.Jvm;
 import dev.coracle.server.testing.Ports;
+import dev.coracle.store.Hold;
+import dev.coracle.store.Op;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +46,14 @@ class StatusPageBrowserTest {
     private List<String> addresses;
     private Browser browser;
 
+    @BeforeEach
+    void openBrowser() throws Exception {
+        assumeTrue(Browser.isInstalled(), "needs chromium and chromedriver");
+        browser = new Browser(folder);
+        opened.push(browser);
+        addresses = Ports.addresses(4);
+    }
+
     @AfterEach
     void closeAll() throws Exception {
         for (AutoCloseable each : opened) {
@@ -45,11 +63,7 @@ class StatusPageBrowserTest {
 
     @Test
     void thePageFollowsFailuresAndRefusesOtherSites() throws Exception {
-        assumeTrue(Browser.isInstalled(), "needs chromium and chromedriver");
-        browser = new Browser(folder);
-        opened.push(browser);
-        addresses = Ports.addresses(4);
-        Process first = startFirst();
+        Process first = startFirst(MemstoreMain.class);
         Raft<?, ?, ?> second = join(2);
         Raft<?, ?, ?> third = join(3);
         String page = "http://" + addresses.get(0).replace("127.0.0.1", "cluster.test");
@@ -61,6 +75,7 @@ class StatusPageBrowserTest {
         browser.open(page);
         browser.awaitText("#headline", HEALTHY);
         assertThat(browser.text("#cluster")).isEqualTo(CLUSTER);
+        assertThat(browser.text("main")).doesNotContain("Locks");
         browser.click(".member [name=snapshot]");
         browser.confirm();
         browser.awaitText(".member output", "Snapshot: done");
@@ -82,9 +97,62 @@ class StatusPageBrowserTest {
         browser.awaitText("#headline", HEALTHY);
     }
 
+    @Test
+    void thePageOfAStoreShowsAHolderAndItsWaitersAndFreesTheLock() throws Exception {
+        startFirst(StoreMain.class);
+        String page = "http://" + addresses.get(0).replace("127.0.0.1", "cluster.test");
+        String name = "<img src=x>é/\n";
+        Store holder = connect("<i>web-1</i>");
+        Hold first = holder.lock(name).acquire();
+        CompletableFuture<Hold> second = connect("web-2").lock(name).acquireAsync();
+
+        String encoded = Base64.getUrlEncoder().withoutPadding().encodeToString(name.getBytes(StandardCharsets.UTF_8));
+        submitFromAnotherSite(page + "/locks/free/" + encoded + "~" + first.token());
+        browser.awaitText("body", "Origin \"http://other.test");
+
+        browser.open(page);
+        browser.awaitText(".holders", "token " + first.token() + ", since ");
+        browser.awaitText(".waiters", "web-2");
+        assertThat(browser.text("#locks tbody")).contains("<img src=x>é/\\u000a", "<i>web-1</i>");
+        assertThat(browser.text("#size")).contains("of 134.2 MB");
+
+        // Behind web-2 waits a client that says as little of itself as etcd's do.
+        long lease = holder.keys().grant(Duration.ofHours(1)).join().id();
+        String leaseText = "lease " + Long.toHexString(lease);
+        String key = "<img src=x>é%2F\n/" + Long.toHexString(lease);
+        holder.keys().put(Op.put(key, "").withLease(lease)).join();
+        browser.awaitText(".waiters li:nth-child(2)", leaseText);
+
+        browser.click("#locks [name=free]");
+        assertThat(browser.confirm()).contains("token " + first.token()).doesNotContain("never notice");
+        browser.awaitText("#freed", "done");
+        first.lost().join();
+        second.join().close();
+
+        browser.awaitText(".holders", leaseText);
+        browser.click("#locks [name=free]");
+        assertThat(browser.confirm()).contains("may never notice");
+        browser.awaitText("#freed", "Revoke " + leaseText);
+        browser.click("#locks [name=revoke]");
+        browser.confirm();
+        browser.awaitText("#freed", "Revoke " + leaseText + ": done");
+        browser.awaitText("#locks", "Nobody holds a lock.");
+        assertThatThrownBy(holder.keys().lease(lease)::join).hasCauseInstanceOf(StoreException.class);
+    }
+
+    private Store connect(String process) {
+        Store store = Store.builder()
+                .processName(process)
+                .leaseTtl(Duration.ofSeconds(20))
+                .requestTimeout(Duration.ofSeconds(30))
+                .connect(client -> client.addresses(addresses.get(1)));
+        opened.push(store);
+        return store;
+    }
+
     /** Node 1 serves the page. It has a process of its own, so that it can be frozen. */
-    private Process startFirst() throws Exception {
-        List<String> command = Jvm.command(MemstoreMain.class);
+    private Process startFirst(Class<?> program) throws Exception {
+        List<String> command = Jvm.command(program);
         command.addAll(List.of("--web-server", addresses.get(0), "--raft-addr", addresses.get(1)));
         command.addAll(List.of(
                 "--cluster-name", CLUSTER, "--data-dir", folder.resolve("1").toString()));
@@ -94,7 +162,7 @@ class StatusPageBrowserTest {
         opened.push(() -> process.destroyForcibly().waitFor());
         assertThat(process.inputReader()
                         .lines()
-                        .filter(line -> line.startsWith("memstore ready"))
+                        .filter(line -> line.contains("store ready"))
                         .findFirst())
                 .isPresent();
         return process;
