@@ -47,6 +47,11 @@ final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--disk", description = "Simulates state machines on disk, with the faults of their checkpoints.")
     private boolean disk;
 
+    @Option(
+            names = "--pods",
+            description = "Simulates members with --founders, which start in any order and lose disks.")
+    private boolean pods;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -103,10 +108,8 @@ final class SimulateCommand implements Callable<Integer> {
         require(minutes == null || minutes > 0, "--minutes: " + minutes + " must be greater than 0");
         require(nodes >= 0 && nodes <= 9, "--nodes: " + nodes + " must be from 1 to 9");
         require(!store || !disk, "--disk: must not be given with --store, whose state is on the heap");
-        Simulation<?, ?, ?> simulation = (store
-                        ? Simulation.ofSharedStructures()
-                        : disk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters())
-                .hosts(nodes);
+        require(!pods || !(store || disk), "--pods: must not be given with --store or --disk");
+        Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
@@ -130,6 +133,16 @@ final class SimulateCommand implements Callable<Integer> {
         totals.print(out);
         out.println(totals.seeds + " passed, " + failed + " failed");
         return failed == 0 ? 0 : 1;
+    }
+
+    private Simulation<?, ?, ?> chosenSimulation() {
+        if (store) {
+            return Simulation.ofSharedStructures();
+        }
+        if (pods) {
+            return Simulation.ofPods();
+        }
+        return disk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters();
     }
 
     private void require(boolean holds, String otherwise) {
@@ -189,7 +202,10 @@ final class SimulateCommand implements Callable<Integer> {
 
     /** What decides about a seed's world besides the seed. */
     private String options() {
-        String options = (store ? " --store" : "") + (disk ? " --disk" : "") + (nodes == 0 ? "" : " --nodes " + nodes);
+        String options = (store ? " --store" : "")
+                + (disk ? " --disk" : "")
+                + (pods ? " --pods" : "")
+                + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options
                 : options + " --faults "

@@ -1,9 +1,19 @@
 package dev.coracle.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.coracle.etcd.internal.call.BytesMarshaller;
 import dev.coracle.examples.ThisProgram;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.Status;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -16,11 +26,14 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -58,14 +71,7 @@ class DeploymentTest {
     void theMembersOfTheComposeFileSurviveWhatHappensToContainers() throws Exception {
         Map<?, ?> file = new Yaml().load(Files.readString(DEPLOY.resolve("compose.yaml")));
         for (Map.Entry<?, ?> service : at(file, "services").entrySet()) {
-            String name = service.getKey().toString();
-            List<String> command = new ArrayList<>(List.of(launcher().toString()));
-            command.addAll(List.of(((Map<?, ?>) service.getValue())
-                    .get("command")
-                    .toString()
-                    .trim()
-                    .split("\\s+")));
-            members.add(new Member(name, name, Map.of(), command));
+            members.add(container(service, Map.of()));
         }
         surviveWhatHappensToContainers();
         endAll();
@@ -73,16 +79,7 @@ class DeploymentTest {
 
     @Test
     void theMembersOfTheStatefulSetSurviveWhatHappensToPods() throws Exception {
-        List<Map<?, ?>> documents = new ArrayList<>();
-        new Yaml()
-                .loadAll(Files.readString(DEPLOY.resolve("kubernetes.yaml")))
-                .forEach(document -> documents.add((Map<?, ?>) document));
-        Map<?, ?> set = at(
-                documents.stream()
-                        .filter(document -> "StatefulSet".equals(document.get("kind")))
-                        .findAny()
-                        .orElseThrow(),
-                "spec");
+        Map<?, ?> set = statefulSet("kubernetes.yaml");
         for (int i = 0; i < (Integer) set.get("replicas"); i++) {
             members.add(pod(set, i));
         }
@@ -106,6 +103,158 @@ class DeploymentTest {
                 .isZero();
         write("there is one less");
         endAll();
+    }
+
+    @Test
+    void thePodsOfTheStoreNeedOneConfigurationAndNoOperator() throws Exception {
+        Map<?, ?> set = statefulSet("store-kubernetes.yaml");
+        Member last = storePod(set, 2);
+        members.add(last);
+        moveAndStart(List.of(last));
+        until("a pod says for whom it waits", () -> last.printed().matches("(?s).*waits for store-0.*store-1.*"));
+        assertThat(ask("GET", last, "/health/live")).isPresent();
+        assertThat(ask("GET", last, "/health/ready")).isEmpty();
+
+        // Their names do not resolve before this.
+        members.addAll(0, List.of(storePod(set, 0), storePod(set, 1)));
+        startAtNewAddresses(members.subList(0, 2));
+        assertThat(awaitVoters()).containsExactly(1L, 2L, 3L);
+        until("a write succeeds", () -> callEtcd(last, "Put", "key", "kept").isPresent());
+
+        Member first = members.get(0);
+        first.kill();
+        first.loseDisk();
+        first.address = "127.0.60." + ++lastAddress;
+        first.start();
+        until("it waits while its name leads elsewhere", () -> first.printed().contains("waits to be added"));
+        members.addAll(List.of(storePod(set, 3), storePod(set, 4)));
+        startAtNewAddresses(members.subList(3, 5));
+        assertThat(awaitVoters()).contains(2L, 3L).doesNotContain(1L);
+        until(
+                "the write is read",
+                () -> callEtcd(first, "Range", "key").orElse("").contains("kept"));
+
+        List<Member> founders = members.subList(0, 3);
+        founders.forEach(Member::kill);
+        for (Member founder : founders) {
+            founder.loseDisk();
+        }
+        moveAndStart(founders);
+        until("the later pods are found", () -> first.printed().contains("a majority of the cluster at [store-3."));
+        assertThat(founders)
+                .allSatisfy(
+                        founder -> assertThat(founder.data.resolve("cluster")).doesNotExist());
+        endAll();
+    }
+
+    @Test
+    void theContainersOfTheStoreFoundACluster() throws Exception {
+        Map<?, ?> file = new Yaml().load(Files.readString(DEPLOY.resolve("store-compose.yaml")));
+        for (Map.Entry<?, ?> service : at(file, "services").entrySet()) {
+            members.add(container(service, Map.of("CORACLE_REQUEST_TIMEOUT", "2s")));
+        }
+        startAtNewAddresses(members);
+        assertThat(awaitVoters()).containsExactly(1L, 2L, 3L);
+    }
+
+    private Member container(Map.Entry<?, ?> service, Map<String, String> moreVariables) throws IOException {
+        String name = service.getKey().toString();
+        Map<?, ?> settings = (Map<?, ?>) service.getValue();
+        List<String> command = new ArrayList<>(List.of(launcher().toString()));
+        command.addAll(List.of(settings.get("command").toString().trim().split("\\s+")));
+        Map<String, String> variables = new HashMap<>(moreVariables);
+        if (settings.containsKey("environment")) {
+            at(settings, "environment").forEach((key, value) -> variables.put(key.toString(), value.toString()));
+        }
+        return new Member(name, name, variables, command);
+    }
+
+    /** A pod whose variables and arguments are expanded as Kubernetes does it. */
+    private Member storePod(Map<?, ?> set, int ordinal) throws IOException {
+        Map<?, ?> container = (Map<?, ?>) ((List<?>) at(set, "template", "spec").get("containers")).get(0);
+        String name = "store-" + ordinal;
+        Map<String, String> fields = Map.of("metadata.name", name, "metadata.namespace", "test");
+        Map<String, String> variables = new HashMap<>(Map.of("CORACLE_REQUEST_TIMEOUT", "2s"));
+        UnaryOperator<String> expand = text ->
+                Pattern.compile("\\$\\((\\w+)\\)").matcher(text).replaceAll(used -> variables.get(used.group(1)));
+        for (Object entry : (List<?>) container.get("env")) {
+            Map<?, ?> variable = (Map<?, ?>) entry;
+            variables.put(
+                    variable.get("name").toString(),
+                    variable.containsKey("value")
+                            ? expand.apply(variable.get("value").toString())
+                            : fields.get(at(variable, "valueFrom", "fieldRef").get("fieldPath")));
+        }
+        List<String> command = new ArrayList<>(List.of(launcher().toString()));
+        ((List<?>) container.get("args")).forEach(word -> command.add(expand.apply(word.toString())));
+        return new Member(name, name + "." + set.get("serviceName") + ".test.svc", variables, command);
+    }
+
+    /** Waits until the members are exactly the pods and all vote, and returns their ids. */
+    private List<Long> awaitVoters() throws Exception {
+        Pattern voter = Pattern.compile("\"(\\d+)\":\\{[^}]*\"(Voter|Leader)\"");
+        List<Long> ids = new ArrayList<>();
+        until("all pods vote", () -> {
+            String peers = ask("GET", members.get(0), "/peers").orElse("");
+            ids.clear();
+            voter.matcher(peers).results().forEach(found -> ids.add(Long.valueOf(found.group(1))));
+            return ids.size() == members.size() && !peers.contains("Learner");
+        });
+        for (Member member : members) {
+            until(
+                    member + " is ready",
+                    () -> ask("GET", member, "/health/ready").isPresent());
+        }
+        return ids;
+    }
+
+    /** Calls etcd's key-value service with short texts as the request's first fields, and returns the response if it succeeds. */
+    private static Optional<String> callEtcd(Member member, String method, String... fields) {
+        StringBuilder request = new StringBuilder();
+        for (int i = 0; i < fields.length; i++) {
+            request.append((char) ((i + 1) << 3 | 2))
+                    .append((char) fields[i].length())
+                    .append(fields[i]);
+        }
+        ManagedChannel channel = Grpc.newChannelBuilder(member.address + ":2379", InsecureChannelCredentials.create())
+                .build();
+        try {
+            ClientCall<byte[], byte[]> call = channel.newCall(
+                    BytesMarshaller.method("etcdserverpb.KV/" + method, MethodType.UNARY), CallOptions.DEFAULT);
+            CompletableFuture<Optional<String>> response = new CompletableFuture<>();
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onMessage(byte[] message) {
+                            response.complete(Optional.of(new String(message, ISO_8859_1)));
+                        }
+
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            response.complete(Optional.empty());
+                        }
+                    },
+                    new Metadata());
+            call.request(1);
+            call.sendMessage(request.toString().getBytes(ISO_8859_1));
+            call.halfClose();
+            return response.join();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static Map<?, ?> statefulSet(String file) throws IOException {
+        List<Map<?, ?>> documents = new ArrayList<>();
+        new Yaml()
+                .loadAll(Files.readString(DEPLOY.resolve(file)))
+                .forEach(document -> documents.add((Map<?, ?>) document));
+        return at(
+                documents.stream()
+                        .filter(document -> "StatefulSet".equals(document.get("kind")))
+                        .findAny()
+                        .orElseThrow(),
+                "spec");
     }
 
     private Member pod(Map<?, ?> set, int ordinal) {
@@ -157,7 +306,7 @@ class DeploymentTest {
     }
 
     /** As orchestrators do: all at once, and nobody is told the new addresses. */
-    private void startAtNewAddresses(List<Member> started) throws Exception {
+    private void moveAndStart(List<Member> started) throws IOException {
         launcher();
         started.forEach(member -> member.address = "127.0.60." + ++lastAddress);
         StringBuilder hosts = new StringBuilder();
@@ -167,10 +316,14 @@ class DeploymentTest {
         for (Member member : started) {
             member.start();
         }
+    }
+
+    private void startAtNewAddresses(List<Member> started) throws Exception {
+        moveAndStart(started);
         for (Member member : started) {
             until(member + " is ready", () -> {
                 assertThat(member.process.isAlive()).as(member::printed).isTrue();
-                return member.printed().contains("memstore ready");
+                return member.printed().contains("store ready");
             });
         }
     }
@@ -267,7 +420,8 @@ class DeploymentTest {
             builder.environment().putAll(environment);
             String programs = root + ":" + System.getProperty("java.home") + "/bin:";
             builder.environment().merge("PATH", programs, (inherited, added) -> added + inherited);
-            String options = String.join(" ", ThisProgram.SMALL) + " -Dsun.net.inetaddr.ttl=0 -Djdk.net.hosts.file=";
+            String options = String.join(" ", ThisProgram.SMALL)
+                    + " -Dsun.net.inetaddr.ttl=0 -Dsun.net.inetaddr.negative.ttl=0 -Djdk.net.hosts.file=";
             builder.environment().put("JAVA_TOOL_OPTIONS", options + root.resolve("hosts"));
             return builder.redirectErrorStream(true)
                     .redirectOutput(log.toFile())

@@ -80,13 +80,17 @@ final class PropertyCheck {
     private static boolean isBoundElsewhere(Group group, ConfigurationPropertyName name) {
         return switch (group) {
             case APPLICATION -> StoreRequested.isSetting(name);
-            case STORE -> name.equals(ConfigurationPropertyName.of(group.nameOf("leaseTtl")));
+            case STORE ->
+                Arrays.stream(StoreProperties.class.getRecordComponents())
+                        .anyMatch(own -> name.equals(ConfigurationPropertyName.of(group.nameOf(own.getName()))));
         };
     }
 
     private static List<Critical> critical(RaftProperties given) {
-        boolean hasPeers = 
-                given.founders() != null || given.members() != null || given.join() != null || given.bootstrap() != null;
+        boolean hasPeers = given.founders() != null
+                || given.members() != null
+                || given.join() != null
+                || given.bootstrap() != null;
         return List.of(
                 new Critical("join", hasPeers, "join.*|peeraddr"),
                 new Critical("members", hasPeers, "companions"),

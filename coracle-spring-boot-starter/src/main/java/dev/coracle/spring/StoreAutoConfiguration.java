@@ -58,6 +58,7 @@ public class StoreAutoConfiguration {
                 StoreCheck.run(properties, application.getIfAvailable());
                 Store.Builder builder = Store.builder();
                 RaftProperties.set(own.leaseTtl(), builder::leaseTtl);
+                RaftProperties.set(own.processName(), builder::processName);
                 RaftProperties.set(properties.requestTimeout(), builder::requestTimeout);
                 if (properties.hasClient()) {
                     return builder.connect(client -> {

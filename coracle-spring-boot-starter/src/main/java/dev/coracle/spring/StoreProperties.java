@@ -10,9 +10,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The settings that only a store has.
  *
  * @param leaseTtl After how long the locks of this process are free if it dies. From 100ms to a day, default 10s.
+ * @param processName How this process is shown as the holder of locks. Default: its host and process id.
  */
 @ConfigurationProperties(StoreProperties.PREFIX)
-record StoreProperties(@Nullable Duration leaseTtl) {
+record StoreProperties(
+        @Nullable Duration leaseTtl, @Nullable String processName) {
     static final String PREFIX = RaftProperties.PREFIX + ".store";
 
     /**

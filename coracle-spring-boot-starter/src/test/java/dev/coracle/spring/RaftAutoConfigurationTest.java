@@ -172,6 +172,10 @@ class RaftAutoConfigurationTest {
                 .endsWith(": coracle.segment-bytes: 3221225472B must be less than 2GB");
         assertThat(failure("coracle.bootstrap=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
                 .contains("coracle.bootstrap: [127.0.0.1:1] must not be given with coracle.members or coracle.join");
+        assertThat(failure("coracle.founders=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
+                .contains("coracle.founders: [127.0.0.1:1] must not be given with coracle.members");
+        assertThat(failure("coracle.founders=127.0.0.1:1,127.0.0.1:1"))
+                .contains("coracle.founders: the address 127.0.0.1:1 is there twice");
     }
 
     /** What the application prints when it does not start. */

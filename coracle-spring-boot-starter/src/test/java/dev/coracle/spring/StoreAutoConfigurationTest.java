@@ -168,6 +168,7 @@ class StoreAutoConfigurationTest {
             data-directory=data client.addresses=x         | data-directory: data must not be given with
             client.addresses=x                             | client.addresses:
             client.addresses=x tls.bundle=a                | ssl
+            raft-address=127.0.0.1:0 process-name=         | process-name:
             raft-address=127.0.0.1:0 lease-ttl=1ms         | lease-ttl: PT0.001S must be from 100 ms
             raft-address=127.0.0.1:0 request-timeout=0s    | request-timeout: PT0S must be
             raft-address=127.0.0.1:0 max-entry-bytes=2MB   | max-entry-bytes: 2097152B must not be given

@@ -6,6 +6,7 @@ import dev.coracle.testkit.internal.base.DeltaDebugging;
 import dev.coracle.testkit.internal.base.MutedLogs;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.run.PodRun;
 import dev.coracle.testkit.internal.run.SeedRun;
 import dev.coracle.testkit.internal.run.StoreRun;
 import dev.coracle.testkit.internal.run.WorkloadRun;
@@ -106,6 +107,15 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+    }
+
+    /**
+     * Returns a simulation of members that all start with {@link dev.coracle.RaftBuilder#founders}, as the pods of a StatefulSet
+     * do. They start in any order and lose their disks, and nobody repairs them. {@link #hosts} sets the number of founders,
+     * which is at least three.
+     */
+    public static Simulation<?, ?, ?> ofPods() {
+        return new Simulation<>(PodRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**

@@ -123,6 +123,8 @@ public final class ClusterSearch implements AutoCloseable {
         port = new WaitingPort(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
         network = bind(directory.promisedIncarnation());
         try {
+            // Only a started transport reads handshakes, which show who calls.
+            network.transport().start(port);
             caller = world.networks().caller(settings.channelCredentials, settings.kind);
         } catch (RuntimeException | Error e) {
             network.close();

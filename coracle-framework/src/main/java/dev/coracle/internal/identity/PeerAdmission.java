@@ -71,8 +71,8 @@ public final class PeerAdmission implements Admission {
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        "the cluster at this address runs " + Kinds.describe(ownKind)
-                                + ", but the caller expects " + Kinds.describe(clusterKind) + ". Correct the address");
+                        "the cluster at this address runs " + Kinds.describe(ownKind) + ", but the caller expects "
+                                + Kinds.describe(clusterKind) + ". Correct the address");
     }
 
     @Override

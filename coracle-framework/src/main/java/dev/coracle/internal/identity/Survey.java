@@ -27,7 +27,9 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
     /** A name may lead to a stranger for a while, so a member counts only if it knows one of the configured addresses. */
     boolean isOurs(InCluster member) {
         return member.clusterId() != ignoredCluster
-                && member.configuration().clusterName().equals(self.configuration().clusterName())
+                && member.configuration()
+                        .clusterName()
+                        .equals(self.configuration().clusterName())
                 && Stream.concat(member.peers().stream(), member.configuration().addresses().stream())
                         .anyMatch(address -> founders().contains(address) || address.equals(self.address()));
     }
@@ -68,9 +70,10 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
     List<String> obstacles(Collection<String> suspects) {
         List<String> obstacles = new ArrayList<>();
         answers.forEach((address, answer) -> {
-            String obstacle = founders().contains(address) || suspects.contains(address) || answer instanceof OlderMember
-                    ? obstacle(address, answer)
-                    : "";
+            String obstacle =
+                    founders().contains(address) || suspects.contains(address) || answer instanceof OlderMember
+                            ? obstacle(address, answer)
+                            : "";
             if (!obstacle.isEmpty()) {
                 obstacles.add(address + " (" + obstacle + ")");
             }

@@ -6,6 +6,8 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.Admission;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.Connection;
@@ -23,7 +25,7 @@ import java.util.function.Function;
  * Serves the port of an empty directory during its {@link ClusterSearch}: says that the directory is empty, and notes the
  * members that call because they expect one of their own here. Thread-safe.
  */
-final class WaitingPort implements Admission, CallHandler, TransportListener {
+final class WaitingPort implements Admission, CallHandler, TransportListener, Transport.Inbound {
     private static final int MAX_ADDRESSES = 64;
 
     private final Settings<?, ?, ?> settings;
@@ -149,4 +151,17 @@ final class WaitingPort implements Admission, CallHandler, TransportListener {
     public Verdict admitCall(long from, int kind, Connection connection) {
         return settings.certificateRoles ? roles.apply(connection).mayCall(kind) : Verdict.ACCEPTED;
     }
+
+    // No stream is admitted and none is opened, so there is nothing to do with messages.
+
+    @Override
+    public boolean offer(long group, Message message) {
+        return true;
+    }
+
+    @Override
+    public void unreachable(long group, long peer) {}
+
+    @Override
+    public void snapshotStatus(long group, long peer, boolean failed) {}
 }

@@ -326,8 +326,8 @@ final class DirectorySetup {
         }
         if (detected == Dialect.RAFT_RS) {
             try (Caller caller = newCaller()) {
-                RaftifyTicket ticket =
-                        RaftifyTicket.request(world, worker, stopped, caller, addresses, settings.ownAddress(), deadlineNanos);
+                RaftifyTicket ticket = RaftifyTicket.request(
+                        world, worker, stopped, caller, addresses, settings.ownAddress(), deadlineNanos);
                 List<Member> members = ticket.members();
                 return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
             }

@@ -421,7 +421,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         timing,
                         world.threads(),
                         directory)
-                .start(settings.seedAddresses(), deadlineNanos);
+                .start(settings, deadlineNanos);
         versions.poll();
         if (file.kind().isEmpty()) {
             KindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);

@@ -16,7 +16,9 @@ import dev.coracle.internal.identity.IdentityCheck;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.JoinTask;
 import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.world.Waits;
@@ -93,7 +95,7 @@ final class MemberStart {
     }
 
     /** Returns when the member participates, or is only waiting for other members. */
-    void start(List<String> seedAddresses, long deadlineNanos) throws StartException, StorageException {
+    void start(Settings<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
         ClusterFile file = directory.member();
         LOG.info(
                 "{} of cluster \"{}\" starts at {} in {}",
@@ -108,7 +110,7 @@ final class MemberStart {
             awaitRestored();
         }
         if (directory.member().state() == ClusterFile.State.JOINING) {
-            join(seedAddresses, deadlineNanos);
+            join(settings, deadlineNanos);
         }
     }
 
@@ -224,7 +226,38 @@ final class MemberStart {
     }
 
     /** Asks the cluster to add this member, and waits until the change is applied locally. */
-    private void join(List<String> seedAddresses, long deadlineNanos) throws StartException, StorageException {
+    private void join(Settings<?, ?, ?> settings, long firstDeadlineNanos) throws StartException, StorageException {
+        long deadlineNanos = firstDeadlineNanos;
+        do {
+            try {
+                requestAdmission(settings.seedAddresses(), deadlineNanos);
+                break;
+            } catch (StartException e) {
+                if (!(settings.mode instanceof Settings.Mode.Founders) || lifecycle.hasStopped() || !isTemporary(e)) {
+                    throw e;
+                }
+                LOG.info("{} waits to be added to its cluster: {}", Ids.nameOf(node.id()), e.getMessage());
+                awaitUntil(membershipApplied, timing.nanoTime() + timing.electionNanos());
+                deadlineNanos = timing.nanoTime() + settings.startTimeoutNanos();
+            }
+        } while (!membershipApplied.isDone());
+        LOG.info("{} has joined", Ids.nameOf(node.id()));
+        awaitUntil(membershipApplied, deadlineNanos);
+        awaitUntil(protocol.promoted(), deadlineNanos);
+        requireRunning();
+    }
+
+    /** Whether the cluster has no leader, or its leader does not reach this member, whose name may not resolve yet. */
+    private boolean isTemporary(StartException failure) {
+        return !(failure.getCause() instanceof InterruptedException)
+                && (failure.kind() == StartException.Kind.UNREACHABLE
+                        || String.valueOf(failure.getMessage())
+                                .contains(
+                                        JoinTask.aboutAddress(directory.member().address())));
+    }
+
+    private void requestAdmission(List<String> seedAddresses, long deadlineNanos)
+            throws StartException, StorageException {
         // Include the configured addresses: all known members may have moved since the join began.
         List<String> addresses = Stream.concat(members.otherAddresses().stream(), seedAddresses.stream())
                 .distinct()
@@ -239,10 +272,6 @@ final class MemberStart {
                         "the node stopped while it joined: " + reason.text(),
                         reason.cause())));
         await(accepted);
-        LOG.info("{} has joined", Ids.nameOf(node.id()));
-        awaitUntil(membershipApplied, deadlineNanos);
-        awaitUntil(protocol.promoted(), deadlineNanos);
-        requireRunning();
     }
 
     /** Waits for a step of the join until the deadline. After that, the step continues in the background. */

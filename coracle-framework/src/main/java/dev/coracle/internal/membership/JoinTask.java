@@ -155,7 +155,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
             refusal = e.getMessage();
         }
         if (joiner == null || refusal != null) {
-            String text = "address: " + address + ": " + refusal;
+            String text = aboutAddress(address) + refusal;
             boolean busy =
                     Calls.is(CallException.Kind.DEADLINE, error) || Calls.is(CallException.Kind.OVERLOADED, error);
             reply.failed(busy ? MajorityCheck.retryable(text) : Replies.refused(text));
@@ -168,6 +168,11 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 add(found, type, members, local, deadlineNanos, reply);
             }
         });
+    }
+
+    /** Begins the refusal of a joiner that the leader does not find at its address. Released leaders send the same text. */
+    public static String aboutAddress(String address) {
+        return "address: " + address + ": ";
     }
 
     private @Nullable String refusal(Identity found) {

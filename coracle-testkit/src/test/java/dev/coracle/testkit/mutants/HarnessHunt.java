@@ -71,7 +71,7 @@ final class HarnessHunt {
     private static Optional<Found> search(Map<String, String> sources, LongStream seeds, Predicate<String> counts)
             throws Exception {
         String file = sources.keySet().iterator().next();
-        String kind = file.startsWith("store/") ? "store" : file.contains("/checkpoint/") ? "disk" : "plain";
+        String kind = simulationFor(file);
         Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
         try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
             for (long seed : seeds.toArray()) {
@@ -84,6 +84,13 @@ final class HarnessHunt {
             requireLoaded(copy, sources.keySet());
             return Optional.empty();
         }
+    }
+
+    private static String simulationFor(String file) {
+        if (PodBugs.ALL.stream().anyMatch(bug -> bug.file().equals(file))) {
+            return "pods";
+        }
+        return file.startsWith("store/") ? "store" : file.contains("/checkpoint/") ? "disk" : "plain";
     }
 
     /**

@@ -16,6 +16,7 @@ public final class SeedWorld {
             Simulation<?, ?, ?> simulation = switch (kind) {
                 case "store" -> Simulation.ofSharedStructures();
                 case "disk" -> Simulation.ofRegistersOnDisk();
+                case "pods" -> Simulation.ofPods();
                 default -> Simulation.ofRegisters();
             };
             simulation.run(seed);

@@ -149,6 +149,15 @@ public abstract class MemberOptions {
                                 + " and makes a new one otherwise. For the first member, so that it can always be started in the"
                                 + " same way.")
         private @Nullable List<String> companions;
+
+        @Option(
+                names = "--founders",
+                paramLabel = "HOST:PORT",
+                split = ",",
+                description =
+                        "The first members, the same for all members, as for the pods of a StatefulSet. An empty folder"
+                                + " joins their cluster, or founds it with them when all are empty, and waits until it can.")
+        private @Nullable List<String> founders;
     }
 
     @Option(
@@ -310,6 +319,7 @@ public abstract class MemberOptions {
             case "dataDirectory" -> "--data-dir";
             case "join" -> "--peer-addr";
             case "bootstrap" -> "--companions";
+            case "founders" -> "--founders";
             case "replaces" -> "--replaces";
             case "learner" -> "--learner";
             case "members" -> "--cluster-config";
@@ -336,6 +346,9 @@ public abstract class MemberOptions {
         } else if (origin.peers != null) {
             String[] peers = addresses("--peer-addr", origin.peers);
             return builder -> builder.join(peers);
+        } else if (origin.founders != null) {
+            String[] founders = addresses("--founders", origin.founders);
+            return builder -> builder.founders(founders);
         } else if (origin.companions != null) {
             String[] companions = addresses("--companions", origin.companions);
             return builder -> builder.bootstrap(companions);

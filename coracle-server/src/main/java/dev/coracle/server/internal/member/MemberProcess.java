@@ -32,7 +32,8 @@ import picocli.CommandLine.Spec;
 public final class MemberProcess {
     public static final String STARTS =
             "The first start makes a new cluster of this one member; with --join it joins the cluster of other"
-                    + " members; with --members it is one of the first members of a new cluster. Every later start"
+                    + " members; with --members it is one of the first members of a new cluster; with --founders it founds"
+                    + " a cluster with the others or joins theirs. Every later start"
                     + " continues from what the data folder holds, whichever of these is given.";
     public static final String SOURCES =
             "Each option can also be a variable, --data-dir for example CORACLE_DATA_DIR, and a key in the table"

@@ -49,7 +49,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -114,12 +116,12 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     private final Codec<R> results;
     private final UnaryOperator<RaftBuilder<C, R, StateMachine<C, R>>> settings;
     private final Map<Host, MemberState> states = new HashMap<>();
-    private final RaftChecker raftChecker;
     private final CallTracker calls;
     private final RealFiles realFiles = new RealFiles();
     private final SkipSettings skips;
 
     private BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> builders;
+    private RaftChecker raftChecker;
     private @Nullable DiskMachines diskMachines;
     private int elections;
 
@@ -224,6 +226,18 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     public void startFounder(int host, List<Integer> companions) {
         raftChecker.onFirstVoters(Set.of(1L));
         start(host, builder -> builder.bootstrap(addresses(companions)));
+    }
+
+    /** Starts a member on {@code host} with the settings that all pods share: the first hosts are the founders. */
+    public void startPod(int host, int founders) {
+        raftChecker.onFirstVoters(LongStream.rangeClosed(1, founders).boxed().collect(Collectors.toSet()));
+        String[] addresses = addresses(IntStream.range(0, founders).boxed().toList());
+        start(host, builder -> builder.founders(addresses));
+    }
+
+    /** Forgets the ids and logs of a cluster that lost all its disks before it had a leader. A new one may take its place. */
+    void forgetMembers() {
+        raftChecker = new RaftChecker(processes::violated);
     }
 
     private String[] addresses(List<Integer> hosts) {

@@ -1,0 +1,148 @@
+package dev.coracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.coracle.codec.Dialect;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members that all start with the same list of founders, on the real network. */
+@Timeout(90)
+class FoundersTest {
+    private final List<String> founders =
+            Cluster.freeAddresses(3).stream().sorted().toList();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final List<Future<Raft<String, Long, Journal>>> starts = new ArrayList<>();
+    private Cluster cluster;
+
+    @BeforeEach
+    void open(@TempDir Path root) {
+        cluster = new Cluster(root);
+    }
+
+    @AfterEach
+    void close() throws InterruptedException {
+        endWaits();
+        for (var start : starts) {
+            var unused = catchThrowable(() -> start.get().close());
+        }
+        cluster.close();
+    }
+
+    private void endWaits() throws InterruptedException {
+        threads.shutdownNow();
+        assertThat(threads.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+    }
+
+    private Future<Raft<String, Long, Journal>> start(
+            String directory, int founder, Consumer<RaftBuilder<String, Long, Journal>> more) {
+        var builder =
+                cluster.builder(directory).raftAddress(founders.get(founder)).founders(founders.toArray(String[]::new));
+        more.accept(builder);
+        starts.add(threads.submit((Callable<Raft<String, Long, Journal>>) builder::start));
+        return starts.get(starts.size() - 1);
+    }
+
+    /** Shortens the wait before a cluster is founded. */
+    private static void hurry(RaftBuilder<?, ?, ?> builder) {
+        builder.requestTimeout(Duration.ofMillis(200));
+    }
+
+    /** Waits until an empty founder tells a client these things. */
+    private void awaitAnswer(int founder, String... parts) {
+        try (var client = RaftClient.builder(Codec.utf8(), Codec.int64())
+                .addresses(founders.get(founder))
+                .requestTimeout(Duration.ofMillis(300))
+                .open()) {
+            Cluster.until("the answer has " + List.of(parts), () -> {
+                String answer = String.valueOf(catchThrowable(client.propose("early")::join));
+                return List.of(parts).stream().allMatch(answer::contains);
+            });
+        }
+    }
+
+    @Test
+    void foundersWithCertificateRolesFormOneCluster() throws Exception {
+        TlsFiles files = TlsFixtures.tls("member");
+        for (int i = 2; i >= 0; i--) {
+            var unused = start("pod" + i, i, builder -> hurry(builder.tls(files).certificateRoles(true)));
+        }
+        for (int i = 0; i < 3; i++) {
+            var raft = starts.get(2 - i).get();
+            assertThat(raft.id()).isEqualTo(i + 1);
+            assertThat(raft.propose("line", Cluster.PATIENCE).join()).isEqualTo(i + 1);
+        }
+    }
+
+    @Test
+    void silenceAndStrangersMeanWaitingAndTheErrorsSayForWhom() throws Exception {
+        cluster.start("other", builder -> builder.raftAddress(founders.get(1)).kind(ClusterKind.STORE));
+        var waiting = start("pod0", 0, FoundersTest::hurry);
+        awaitAnswer(0, "no member yet", "waits for " + founders.get(1), "runs a store", founders.get(2));
+
+        endWaits();
+        assertThatThrownBy(waiting::get)
+                .cause()
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll("interrupted", founders.get(1), founders.get(2));
+        assertThat(cluster.directory("pod0").resolve("cluster")).doesNotExist();
+    }
+
+    @Test
+    @Tag("long")
+    void inAClusterThatWasListedEmptyAndRemovedMembersReturnWithNewIds() throws Exception {
+        var listed = cluster.startListed(List.of(
+                Member.voter(1, founders.get(0)), Member.voter(2, founders.get(1)), Member.voter(3, founders.get(2))));
+        listed.get(1).propose("kept").join();
+        cluster.stop("a");
+        var replacement = start("emptied", 0, builder -> {}).get();
+        assertThat(replacement.members()).extracting(Member::id).containsExactly(2L, 3L, replacement.id());
+        assertThat(Cluster.lines(replacement)).containsExactly("kept");
+
+        replacement.leave().join();
+        var returned = start("emptied", 0, builder -> {}).get();
+        assertThat(returned.id()).isGreaterThan(replacement.id());
+        assertThat(Cluster.lines(returned)).containsExactly("kept");
+    }
+
+    @Test
+    @Tag("long")
+    void theCallsOfALaterMemberKeepEmptiedFoundersFromFounding() throws Exception {
+        var first = cluster.start("first", builder -> builder.raftAddress(founders.get(0)));
+        var later = cluster.start("later", builder -> builder.founders(founders.toArray(String[]::new)));
+        assertThat(first.members()).hasSize(2);
+        cluster.stop("first");
+        for (int i = 0; i < 3; i++) {
+            var unused = start("pod" + i, i, builder -> {});
+        }
+        awaitAnswer(0, later.raftAddress() + " (a member of the cluster");
+    }
+
+    @Test
+    void contradictingSettingsAreRefused() {
+        assertThatThrownBy(() -> cluster.builder("a").founders()).hasMessageStartingWith("founders: give");
+        assertThatThrownBy(() -> cluster.builder("a").founders("a:1", "a:1"))
+                .hasMessageContaining("a:1 is there twice");
+        assertThatThrownBy(cluster.builder("a").founders("a:1").id(2)::start).hasMessageStartingWith("id: 2");
+        assertThatThrownBy(cluster.builder("a").founders("a:1").dialect(Dialect.RAFT_RS)::start)
+                .hasMessageContaining("native dialect");
+        assertThatThrownBy(cluster.builder("a").founders("a:1").raftAddress("127.0.0.1:0")::start)
+                .hasMessageStartingWith("raftAddress: 127.0.0.1:0");
+    }
+}

@@ -1,0 +1,156 @@
+package dev.coracle.testkit.internal.cluster;
+
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Processes;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Runs one pod on each host as Kubernetes does: all with the same settings, restarted whenever they end, and without an operator
+ * who repairs anything. It also checks that the volumes never hold two clusters at once.
+ */
+public final class StatefulSet {
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+    private static final Pattern CLUSTER_ID = Pattern.compile("cluster-id=(\\w+)");
+    private static final int NOBODY = -1;
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final SplittableRandom random;
+    private final int founders;
+
+    /** The id of the cluster on each volume that holds a member, by host, as of the latest check. */
+    private final Map<Integer, String> clusters = new HashMap<>();
+
+    /** The only pod that has lost its volume since the cluster was last whole. */
+    private int victim = NOBODY;
+
+    /** Whether the removal of the victim's member was requested, and might still happen. */
+    private boolean removing;
+
+    private Runnable atNewMember = () -> {};
+
+    /** Adds the founders' pods. */
+    public StatefulSet(Cluster<?, ?> cluster, int founders, SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.random = random;
+        this.founders = founders;
+        scaleTo(founders);
+        checkForEver();
+    }
+
+    /** Sets what runs soon after an empty volume has become a member's. */
+    public void setAtNewMember(Runnable action) {
+        atNewMember = action;
+    }
+
+    /** Adds pods, each of which starts after a random time. */
+    public void scaleTo(int replicas) {
+        while (processes.hosts() < replicas) {
+            supervise(processes.addHost());
+        }
+    }
+
+    private void supervise(int host) {
+        processes.after(Duration.ofNanos(random.nextLong(8 * Timing.ELECTION_NANOS)), () -> {
+            if (!processes.isUp(host)) {
+                processes.host(host).disk().clearFault();
+                cluster.startPod(host, founders);
+            }
+            supervise(host);
+        });
+    }
+
+    /** Whether every pod is a voter that has applied all committed entries, and there is no other member. */
+    public boolean isWhole() {
+        int leader = cluster.leader();
+        Raft<?, ?, ?> raft = leader < 0 ? null : cluster.member(leader);
+        RaftNode leading = leader < 0 ? null : cluster.node(leader);
+        if (raft == null || leading == null || leading.view().configuration().isJoint()) {
+            return false;
+        }
+        List<Long> voters = leading.view().configuration().voters();
+        return voters.size() == processes.hosts()
+                && raft.members().stream().map(Member::id).toList().equals(voters)
+                && IntStream.range(0, processes.hosts()).allMatch(host -> {
+                    RaftNode node = cluster.member(host) == null ? null : cluster.node(host);
+                    return node != null
+                            && !node.hasStopped()
+                            && voters.contains(node.id())
+                            && node.view().configuration().equals(leading.view().configuration())
+                            && node.view().applied() >= leading.view().commit();
+                });
+    }
+
+    /** Whether the cluster must recover by itself if this pod loses its volume, perhaps once more. */
+    public boolean canAffordToLose(int host) {
+        return victim == NOBODY || victim == host || (!removing && isWhole());
+    }
+
+    /** Whether a founder still knows of the cluster if this pod loses its volume, or there never was a leader. */
+    public boolean leavesATrace(int host) {
+        check();
+        return cluster.elections() == 0
+                || clusters.keySet().stream().anyMatch(other -> other != host && other < founders);
+    }
+
+    /** Ends a pod, and gives it an empty volume. */
+    public void loseVolume(int host) {
+        check();
+        victim = host;
+        processes.ifUp(host, () -> processes.crash(host));
+        processes.host(host).replaceDisk();
+        if (clusters.remove(host) != null && clusters.isEmpty()) {
+            cluster.forgetMembers();
+        }
+    }
+
+    /** Asks a whole cluster to remove a pod's member, which leaves the pod with its old volume. Returns whether it did. */
+    public boolean remove(int host) {
+        if (removing || !isWhole()) {
+            return false;
+        }
+        victim = host;
+        removing = true;
+        long id = cluster.id(host);
+        processes.after(Timing.REQUEST_TIMEOUT.multipliedBy(5), () -> removing = false);
+        return cluster.onMember(cluster.leader(), "Raft.remove/1", raft -> raft.remove(id));
+    }
+
+    private void checkForEver() {
+        check();
+        processes.after(CHECK_INTERVAL, this::checkForEver);
+    }
+
+    private void check() {
+        for (int host = 0; host < processes.hosts(); host++) {
+            byte[] file = processes
+                    .host(host)
+                    .disk()
+                    .durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
+            Matcher id = CLUSTER_ID.matcher(file == null ? "" : new String(file, StandardCharsets.UTF_8));
+            if (!id.find()) {
+                clusters.remove(host);
+            } else if (clusters.put(host, id.group(1)) == null) {
+                atNewMember.run();
+            }
+        }
+        if (Set.copyOf(clusters.values()).size() > 1) {
+            processes.violated(Invariant.CLUSTERS_APART, "the pods' volumes hold several clusters: " + clusters);
+        }
+    }
+}

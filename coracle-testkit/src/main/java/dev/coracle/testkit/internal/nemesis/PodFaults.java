@@ -1,0 +1,155 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.StatefulSet;
+import dev.coracle.testkit.internal.fault.DiskFaults;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.fault.NetworkFaults;
+import dev.coracle.testkit.internal.fault.ProcessFaults;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * Injects random faults into the pods of a {@link StatefulSet}, from before their cluster exists. Founding and replacing take
+ * only moments, so each change of a volume is followed by a burst of faults.
+ */
+public final class PodFaults {
+    private static final Set<Fault> OF_PROCESSES =
+            EnumSet.of(Fault.POWER, Fault.POWER_IN_WRITE, Fault.POWER_OF_ALL, Fault.KILL, Fault.CLOCK);
+    private static final Set<Fault> OF_DISKS = EnumSet.of(Fault.SLOW_DISK, Fault.SYNC_ERROR, Fault.WRITE_ERROR);
+    private static final Set<Fault> OF_NETWORKS = EnumSet.of(
+            Fault.BRIDGE, Fault.ONE_WAY, Fault.FLAP, Fault.RESETS, Fault.SLOW_LINK, Fault.BAD_NETWORK, Fault.REPLAY);
+    private static final Set<Fault> OTHERS =
+            EnumSet.of(Fault.PAUSE, Fault.ISOLATE, Fault.PARTITION, Fault.EMPTY_DISK, Fault.REMOVE);
+
+    private final StatefulSet pods;
+    private final Processes processes;
+    private final SplittableRandom random;
+    private final Plan plan;
+    private final boolean reckless;
+    private final FaultTimer timer;
+    private final NetworkFaults network;
+    private final ProcessFaults processFaults;
+    private final DiskFaults diskFaults;
+    private final List<Fault> faults;
+    private final Map<Fault, Integer> done = new EnumMap<>(Fault.class);
+    private final BitSet injectedNumbers = new BitSet();
+    private int faultsDrawn;
+
+    /** @param reckless whether more volumes may be lost than the cluster can survive */
+    public PodFaults(
+            StatefulSet pods,
+            Processes processes,
+            SplittableRandom random,
+            Set<Fault> allowed,
+            Plan plan,
+            boolean reckless) {
+        this.pods = pods;
+        this.processes = processes;
+        this.random = random;
+        this.plan = plan;
+        this.reckless = reckless;
+        timer = new FaultTimer(processes);
+        network = new NetworkFaults(processes, timer);
+        processFaults = new ProcessFaults(processes, timer, true);
+        diskFaults = new DiskFaults(processes, timer);
+        faults = allowed.stream()
+                .filter(fault -> OF_PROCESSES.contains(fault)
+                        || OF_DISKS.contains(fault)
+                        || OF_NETWORKS.contains(fault)
+                        || OTHERS.contains(fault))
+                .filter(fault -> fault == Fault.EMPTY_DISK || random.nextInt(3) > 0)
+                .toList();
+    }
+
+    public void begin() {
+        if (!faults.isEmpty()) {
+            pods.setAtNewMember(() -> {
+                for (int i = random.nextInt(3); i > 0; i--) {
+                    injectWithin(Timing.ELECTION_NANOS << random.nextInt(3), () -> {});
+                }
+            });
+            injectForEver();
+        }
+    }
+
+    private void injectForEver() {
+        injectWithin(25 * Timing.ELECTION_NANOS, this::injectForEver);
+    }
+
+    private void injectWithin(long nanos, Runnable next) {
+        timer.unlessEnded(Duration.ofNanos(random.nextLong(nanos)), () -> {
+            int number = faultsDrawn++;
+            SplittableRandom own = random.split();
+            Fault fault = faults.contains(Fault.EMPTY_DISK) && own.nextInt(3) == 0
+                    ? Fault.EMPTY_DISK
+                    : faults.get(own.nextInt(faults.size()));
+            int host = own.nextInt(processes.hosts());
+            if (plan.hasFault(number) && inject(fault, host, own)) {
+                injectedNumbers.set(number);
+                processes.note("fault " + number + ": " + fault + ", host " + host);
+                done.merge(fault, 1, Integer::sum);
+            }
+            next.run();
+        });
+    }
+
+    private boolean inject(Fault fault, int host, SplittableRandom own) {
+        switch (fault) {
+            case EMPTY_DISK -> {
+                boolean loses = reckless ? pods.leavesATrace(host) : pods.canAffordToLose(host);
+                if (loses) {
+                    pods.loseVolume(host);
+                }
+                return loses;
+            }
+            case REMOVE -> {
+                return !reckless && pods.remove(host);
+            }
+            case PAUSE -> processes.pause(host, Duration.ofNanos(own.nextLong(20 * Timing.ELECTION_NANOS)));
+            case ISOLATE, PARTITION -> {
+                if (fault == Fault.ISOLATE) {
+                    processes.isolate(host);
+                } else {
+                    network.partition(own);
+                }
+                // Longer than other partitions, so that it can outlast the wait before a cluster is founded.
+                timer.after(Duration.ofNanos(own.nextLong(80 * Timing.ELECTION_NANOS)), processes::mend);
+            }
+            default -> {
+                if (OF_PROCESSES.contains(fault)) {
+                    return processFaults.inject(fault, host, own);
+                }
+                return OF_DISKS.contains(fault)
+                        ? diskFaults.inject(fault, host, own)
+                        : network.inject(fault, host, own);
+            }
+        }
+        return true;
+    }
+
+    /** Stops injecting faults, and repairs the network and the hosts. */
+    public void end() {
+        timer.end();
+        processes.endFaults();
+    }
+
+    /** How often each kind of fault was injected. */
+    public Map<Fault, Integer> done() {
+        return done;
+    }
+
+    /** The positions of the injected faults among those that were drawn. */
+    public BitSet injectedNumbers() {
+        return injectedNumbers;
+    }
+}

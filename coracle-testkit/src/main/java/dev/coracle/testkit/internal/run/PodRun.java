@@ -1,0 +1,195 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.StatefulSet;
+import dev.coracle.testkit.internal.nemesis.PodFaults;
+import dev.coracle.testkit.internal.world.Processes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * Runs one seed with the pods of a {@link StatefulSet}, which start in any order and lose volumes. No acknowledged write may be
+ * lost, and the cluster must become whole by itself. A reckless run loses any number of volumes, after which the pods may wait
+ * for ever but must not found a second cluster.
+ */
+public final class PodRun implements SeedRun {
+    private static final int WRITES = 100;
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(150);
+
+    /** Long enough for empty founders to found a cluster several times over. */
+    private static final Duration TEMPTATION = Timing.REQUEST_TIMEOUT.multipliedBy(8);
+
+    /** The set of the numbers that were written. */
+    private static final class Numbers implements StateMachine<Integer, Integer> {
+        private BitSet written = new BitSet();
+
+        @Override
+        public Integer apply(Integer number) {
+            written.set(number);
+            return number;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            byte[] bytes = written.toByteArray();
+            return out -> out.write(bytes);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            written = BitSet.valueOf(in.readAllBytes());
+        }
+    }
+
+    private final long seed;
+    private final Plan plan;
+    private final SplittableRandom random;
+    private final Processes processes;
+    private final Cluster<Integer, Integer> cluster;
+    private final int founders;
+    private final boolean reckless;
+    private final boolean losesVolumes;
+    private final StatefulSet pods;
+    private final PodFaults faults;
+    private final BitSet acknowledged = new BitSet();
+
+    public PodRun(long seed, Options options) {
+        this.seed = seed;
+        plan = options.plan();
+        random = new SplittableRandom(seed);
+        processes = new Processes(random.nextLong());
+        if (options.diary() != null) {
+            processes.setDiary(options.diary());
+        }
+        int snapshotEntries = 10 + random.nextInt(100);
+        cluster = new Cluster<>(
+                processes,
+                Codec.int32(),
+                Codec.int32(),
+                host -> new Numbers(),
+                builder -> builder.snapshotEntries(snapshotEntries)
+                        .catchUpEntries(5)
+                        .segmentBytes(16_384));
+        founders = options.hosts() > 0 ? Math.max(3, options.hosts()) : random.nextInt(5) == 0 ? 5 : 3;
+        reckless = random.nextInt(3) == 0;
+        losesVolumes = options.faults().contains(Fault.EMPTY_DISK);
+        pods = new StatefulSet(cluster, founders, random.split());
+        faults = new PodFaults(pods, processes, random.split(), options.faults(), plan, reckless);
+    }
+
+    @Override
+    public SeedReport run() {
+        faults.begin();
+        // Two more pods come at once, later, or never.
+        int growsAt = random.nextBoolean() ? random.nextInt(2 * WRITES) : 0;
+        for (int number = 0; number < WRITES; number++) {
+            if (number == growsAt) {
+                pods.scaleTo(founders + 2);
+            }
+            write(number, random.nextInt(processes.hosts()));
+            processes.run(WRITE_INTERVAL);
+        }
+        faults.end();
+        if (processes.runUntil(pods::isWhole, reckless ? TEMPTATION : Timing.RECOVERY_LIMIT) || !reckless) {
+            requireAllWrites();
+            if (losesVolumes && processes.hosts() > founders && random.nextBoolean()) {
+                // Only the later pods remain, whose calls must keep the founders from starting again.
+                IntStream.range(0, founders).forEach(pods::loseVolume);
+                processes.run(TEMPTATION);
+            }
+        }
+        return new SeedReport(
+                seed,
+                processes.network().trace(),
+                processes.time(),
+                processes.happened(),
+                cluster.elections(),
+                faults.done(),
+                WRITES,
+                acknowledged.cardinality(),
+                cluster.machineChecker().applied(),
+                cluster.machineChecker().restored(),
+                processes.network().lost(),
+                SeedReport.Checkpoints.NONE);
+    }
+
+    private void write(int number, int host) {
+        Raft<Integer, Integer, ?> raft = cluster.member(host);
+        if (raft != null && plan.hasOperation(number)) {
+            var unused = cluster.calls()
+                    .make(processes.process(host), "Raft.propose/1", Timing.REQUEST_TIMEOUT, () -> raft.propose(number))
+                    .thenAccept(acknowledged::set);
+        }
+    }
+
+    private void requireAllWrites() {
+        Duration limit = processes.time().plus(Timing.RECOVERY_LIMIT);
+        for (int host = 0; host < processes.hosts(); host++) {
+            BitSet missing = (BitSet) acknowledged.clone();
+            while (!subtractState(host, missing)) {
+                RunSteps.require(
+                        Invariant.RECOVERY,
+                        processes.time().compareTo(limit) < 0,
+                        "the pods do not recover: " + cluster);
+                processes.run(RunSteps.STEP);
+            }
+            RunSteps.require(
+                    Invariant.LINEARIZABILITY,
+                    missing.isEmpty(),
+                    "pod " + host + " lacks the acknowledged writes " + missing);
+        }
+    }
+
+    /** Removes the numbers that a linearizable read finds on a pod. Returns false if the cluster is not ready for that. */
+    private boolean subtractState(int host, BitSet numbers) {
+        Raft<Integer, Integer, StateMachine<Integer, Integer>> raft = cluster.member(host);
+        if (raft == null || !pods.isWhole()) {
+            return false;
+        }
+        CompletableFuture<BitSet> read = cluster.calls()
+                .make(
+                        processes.process(host),
+                        "Raft.read/1",
+                        Timing.REQUEST_TIMEOUT,
+                        () -> raft.read(machine -> (BitSet) ((Numbers) machine).written.clone()));
+        if (!processes.runUntilDone(read, Timing.REQUEST_TIMEOUT) || read.isCompletedExceptionally()) {
+            return false;
+        }
+        numbers.andNot(read.join());
+        return true;
+    }
+
+    @Override
+    public BitSet injectedNumbers() {
+        return faults.injectedNumbers();
+    }
+
+    @Override
+    public int operations() {
+        return WRITES;
+    }
+
+    @Override
+    public Set<String> callsDuringFaults() {
+        return cluster.calls().made();
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+}

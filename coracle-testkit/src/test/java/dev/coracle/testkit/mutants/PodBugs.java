@@ -1,0 +1,34 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.Mutant;
+import java.util.List;
+
+/**
+ * The bugs that are planted in the founding of a cluster by pods. The rule of each is the invariant that must find it. A second
+ * cluster shows first as a second node 1.
+ */
+final class PodBugs {
+    static final List<Mutant> ALL = List.of(
+            new Mutant(
+                    "a silent founder counts as empty",
+                    "ONE_DIRECTORY_AN_ID",
+                    "internal/identity/Survey.java",
+                    "return unknown.reason();",
+                    "return \"\";"),
+            new Mutant(
+                    "an empty directory takes the id of the founder at its address",
+                    "ONE_DIRECTORY_AN_ID",
+                    "internal/identity/ClusterSearch.java",
+                    "if (member.founders().contains(self)) {\n                return found(member.clusterId(), member.founders());",
+                    "if (member.founders().stream().anyMatch(first -> first.address().equals(self.address()))) {"
+                            + " return found(member.clusterId(), member.founders().stream()"
+                            + ".map(first -> first.address().equals(self.address()) ? self : first).toList());"),
+            new Mutant(
+                    "empty founders ignore the calls of later pods",
+                    "ONE_DIRECTORY_AN_ID",
+                    "internal/identity/WaitingPort.java",
+                    "suspect(caller.address());",
+                    ""));
+
+    private PodBugs() {}
+}

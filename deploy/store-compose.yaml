@@ -1,0 +1,40 @@
+# Three members of a store on one machine, for trying a cluster out. etcd's clients connect to the ports 2379, 22379 and 32379,
+# and the status pages are at 8001 to 8003. Nobody is authenticated, so only this machine reaches them.
+
+x-member: &member
+  image: coracle:0.1.0-SNAPSHOT
+  command: >-
+    store --founders store-0:60061,store-1:60061,store-2:60061 --raft-address 0.0.0.0:60061
+    --listen-client-urls http://0.0.0.0:2379 --web-server 0.0.0.0:8001 --data-directory /data
+  # Status 0 means that the member was stopped or removed. A removed one that is started again joins again.
+  restart: on-failure
+  # The default of 10 s may cut off requests that are under way.
+  stop_grace_period: 30s
+
+services:
+  store-0:
+    <<: *member
+    environment:
+      CORACLE_ADVERTISE_ADDR: store-0:60061
+      CORACLE_ADVERTISE_CLIENT_URLS: http://127.0.0.1:2379
+    ports: ["127.0.0.1:2379:2379", "127.0.0.1:8001:8001"]
+    volumes: ["store-0:/data"]
+  store-1:
+    <<: *member
+    environment:
+      CORACLE_ADVERTISE_ADDR: store-1:60061
+      CORACLE_ADVERTISE_CLIENT_URLS: http://127.0.0.1:22379
+    ports: ["127.0.0.1:22379:2379", "127.0.0.1:8002:8001"]
+    volumes: ["store-1:/data"]
+  store-2:
+    <<: *member
+    environment:
+      CORACLE_ADVERTISE_ADDR: store-2:60061
+      CORACLE_ADVERTISE_CLIENT_URLS: http://127.0.0.1:32379
+    ports: ["127.0.0.1:32379:2379", "127.0.0.1:8003:8001"]
+    volumes: ["store-2:/data"]
+
+volumes:
+  store-0:
+  store-1:
+  store-2:
