@@ -71,11 +71,13 @@ class OperatingGuideTest {
     /** Turns to a page, and continues behind the last of its commands that has run. */
     private void open(String page) throws IOException {
         String text = Files.readString(GUIDE.resolve(page + ".md")).replace("\\\n", " ");
-        commands = pages.computeIfAbsent(page, first -> text.lines()
-                .filter(line -> line.startsWith("    "))
-                .map(String::strip)
-                .filter(line -> COMMAND.matcher(line).matches())
-                .iterator());
+        commands = pages.computeIfAbsent(
+                page,
+                first -> text.lines()
+                        .filter(line -> line.startsWith("    "))
+                        .map(String::strip)
+                        .filter(line -> COMMAND.matcher(line).matches())
+                        .iterator());
     }
 
     @Test

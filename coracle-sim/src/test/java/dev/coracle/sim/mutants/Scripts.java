@@ -35,7 +35,9 @@ record Scripts(Path folder) implements Finder {
     public Optional<String> searchAt(CoreCopy core, String place) throws Exception {
         return firstFailure(
                 core,
-                scripts().stream().filter(script -> nameOf(script).equals(place)).toList());
+                scripts().stream()
+                        .filter(script -> nameOf(script).equals(place))
+                        .toList());
     }
 
     private static String nameOf(Path script) {
@@ -45,8 +47,8 @@ record Scripts(Path folder) implements Finder {
     private static Optional<String> firstFailure(CoreCopy core, List<Path> scripts) throws Exception {
         for (Path script : scripts) {
             ByteArrayOutputStream report = new ByteArrayOutputStream();
-            Object status = core.call(
-                    "sim.script.Conformance", "run", List.of(script), new PrintStream(report, false, UTF_8));
+            Object status =
+                    core.call("sim.script.Conformance", "run", List.of(script), new PrintStream(report, false, UTF_8));
             if (status.equals(SOME_FAILED)) {
                 return Optional.of(nameOf(script));
             }
