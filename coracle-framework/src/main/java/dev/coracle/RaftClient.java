@@ -197,7 +197,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 caller,
                 worker,
                 world.threads().dependents());
-        ClientOrigin origin = new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
+        ClientOrigin origin =
+                new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
         operatorCalls = new OperatorCalls(route.cluster(), caller, worker, origin, builder.requestTimeout);
         Codec<C> codec = builder.commands;
         ToIntFunction<? super C> commandVersion = builder.commandVersion;

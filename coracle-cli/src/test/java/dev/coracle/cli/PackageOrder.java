@@ -105,7 +105,9 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
 
     static PackageOrder ofEtcd(String root) {
         return new PackageOrder(
-                root + ".etcd", List.of("EtcdServer"), List.of("wire", "call", "json", "watch", "service", "http", "port"));
+                root + ".etcd",
+                List.of("EtcdServer"),
+                List.of("wire", "call", "json", "watch", "service", "http", "port"));
     }
 
     static PackageOrder ofStore(String root) {

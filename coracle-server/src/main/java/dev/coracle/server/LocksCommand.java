@@ -62,7 +62,10 @@ public final class LocksCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Prints the list as a JSON object.")
     private boolean json;
 
-    @Option(names = "--free", paramLabel = "TOKEN", description = "Takes the lock NAME from the holder with this token.")
+    @Option(
+            names = "--free",
+            paramLabel = "TOKEN",
+            description = "Takes the lock NAME from the holder with this token.")
     private @Nullable Long token;
 
     @Option(
@@ -90,7 +93,9 @@ public final class LocksCommand implements Callable<Integer> {
         require(token == null || name != null, "--free needs the lock's NAME, as in: locks billing --free " + token);
         require(name == null || prefix.isEmpty(), "NAME and --prefix exclude each other: give one");
         require(lease == null || name == null, "--revoke ends a lease with all its locks: give no NAME");
-        require(lease == null || lease.matches("\\p{XDigit}{1,16}"), "--revoke: the lease must be 1 to 16 hexadecimal digits, as it is listed");
+        require(
+                lease == null || lease.matches("\\p{XDigit}{1,16}"),
+                "--revoke: the lease must be 1 to 16 hexadecimal digits, as it is listed");
         try (Store store = Store.builder().connect(client.settings())) {
             if (lease != null) {
                 return revoke(store.locks(), lease);
@@ -100,7 +105,8 @@ public final class LocksCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), String.valueOf(e.getMessage()).replaceFirst("^addresses: ", "--at: "), e);
         } catch (CompletionException e) {
-            return fail(String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            return fail(
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
         } catch (IOException e) {
             return fail(String.valueOf(e.getMessage()));
         }
@@ -152,7 +158,8 @@ public final class LocksCommand implements Callable<Integer> {
                 + " held with token " + meant + ". Until that holder notices, only the token protects the resource.");
         holder.warning().ifPresent(warning -> note("warning: " + warning));
         if (holder.origin() == Contender.Origin.UNKNOWN && holder.lease() != 0) {
-            note("to revoke it, run " + spec.qualifiedName() + " --revoke " + leaseId + " with the same --at and TLS options");
+            note("to revoke it, run " + spec.qualifiedName() + " --revoke " + leaseId
+                    + " with the same --at and TLS options");
         }
         return ExitCode.OK;
     }

@@ -38,7 +38,8 @@ class LocksCommandTest {
     private static String run(int status, String... arguments) {
         StringWriter text = new StringWriter();
         String[] all = Stream.concat(
-                        Stream.of(arguments), Stream.of("--at", store.member().orElseThrow().raftAddress()))
+                        Stream.of(arguments),
+                        Stream.of("--at", store.member().orElseThrow().raftAddress()))
                 .toArray(String[]::new);
         int actual = new CommandLine(new LocksCommand())
                 .setOut(new PrintWriter(text))
@@ -68,7 +69,10 @@ class LocksCommandTest {
     void freeingAForeignHolderWarnsAndOffersToRevokeItsLease() {
         long id = store.keys().grant(Duration.ofMinutes(1)).join().id();
         String lease = Long.toHexString(id);
-        long token = store.keys().put(Op.put("etcd/" + lease, "").withLease(id)).join().revision();
+        long token = store.keys()
+                .put(Op.put("etcd/" + lease, "").withLease(id))
+                .join()
+                .revision();
 
         assertThat(run(1, "etcd", "--free", "" + (token + 1))).contains("nothing was changed");
         assertThat(run(0, "etcd", "--free", "" + token)).contains("Freed etcd", "warning", "--revoke " + lease);

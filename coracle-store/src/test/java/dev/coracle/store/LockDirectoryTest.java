@@ -41,7 +41,8 @@ class LockDirectoryTest {
     void connect() {
         worker = patient()
                 .processName("worker")
-                .connect(client -> client.addresses(member.member().orElseThrow().raftAddress()));
+                .connect(
+                        client -> client.addresses(member.member().orElseThrow().raftAddress()));
     }
 
     @AfterEach
@@ -84,7 +85,8 @@ class LockDirectoryTest {
         var unused = worker.lock("a/b:c").acquireAsync();
 
         LockState state = await(
-                "a/b:c", now -> now.waiters().size() == 2 && now.holders().get(0).since() != null);
+                "a/b:c",
+                now -> now.waiters().size() == 2 && now.holders().get(0).since() != null);
 
         Contender holder = state.holders().get(0);
         assertThat(holder.token()).isEqualTo(hold.token());
@@ -179,8 +181,10 @@ class LockDirectoryTest {
         await("pool", state -> state.waiters().size() == 1);
 
         assertThat(locks.list("", "", 10).join().locks())
-                .map(state -> state.kind() + " " + state.name() + " " + state.holders().size())
-                .containsExactly("LOCK /etcd/lock 1", "READ_WRITE_LOCK index 2", "SEMAPHORE pool 1", "SHEDLOCK report 1");
+                .map(state -> state.kind() + " " + state.name() + " "
+                        + state.holders().size())
+                .containsExactly(
+                        "LOCK /etcd/lock 1", "READ_WRITE_LOCK index 2", "SEMAPHORE pool 1", "SHEDLOCK report 1");
         assertThat(holderOf("index").reader()).isTrue();
         assertThat(holderOf("report").process()).isEqualTo("host-7");
         assertThat(holderOf("report").since()).isNotNull();
@@ -197,7 +201,8 @@ class LockDirectoryTest {
     @Test
     void aLockNeedsNoRoomForTheName() throws Exception {
         StoreStatus status = member.status();
-        member.setLimits(new StoreLimits(status.liveBytes() + 350, status.limits().historyBytes()));
+        member.setLimits(
+                new StoreLimits(status.liveBytes() + 350, status.limits().historyBytes()));
         try (Hold hold = worker.lock("tight").acquire()) {
             assertThat(holderOf("tight").token()).isEqualTo(hold.token());
             assertThat(holderOf("tight").process()).isNull();

@@ -83,7 +83,10 @@ class WaitingTest {
 
     /** Without those in which processes describe themselves. It asks no question, since these are counted. */
     private long keys() {
-        Keyspace keys = ((StoreMember) ((DefaultStore) member).cluster()).machine().state().keys();
+        Keyspace keys = ((StoreMember) ((DefaultStore) member).cluster())
+                .machine()
+                .state()
+                .keys();
         return keys.size() - keys.ascending(Span.prefix("coracle:process:")).size();
     }
 

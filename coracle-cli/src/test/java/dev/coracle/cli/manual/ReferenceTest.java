@@ -88,7 +88,8 @@ class ReferenceTest {
     }
 
     private static void addCommand(String name, CommandLine command) {
-        if (command.getSubcommands().isEmpty() || !options(command.getCommandSpec()).isEmpty()) {
+        if (command.getSubcommands().isEmpty()
+                || !options(command.getCommandSpec()).isEmpty()) {
             COMMANDS.put(name, command.getCommandSpec());
         }
         command.getSubcommands().forEach((word, below) -> addCommand(name + " " + word, below));
@@ -100,7 +101,10 @@ class ReferenceTest {
 
     @Test
     void everyMethodOfABuilderHasARow() {
-        BUILDERS.forEach((section, builder) -> assertNames("settings.md, " + section, Table.code(Table.in(section, SETTINGS), "builder"), Stream.of(builder.getClass().getMethods())
+        BUILDERS.forEach((section, builder) -> assertNames(
+                "settings.md, " + section,
+                Table.code(Table.in(section, SETTINGS), "builder"),
+                Stream.of(builder.getClass().getMethods())
                         .filter(method -> method.getReturnType() == builder.getClass())
                         .map(Method::getName)
                         .toList()));
@@ -155,7 +159,8 @@ class ReferenceTest {
                     .map(RecordComponent::getName)
                     .toList()
                     .indexOf(component.getName());
-            DefaultValue given = component.getDeclaringRecord()
+            DefaultValue given = component
+                    .getDeclaringRecord()
                     .getDeclaredConstructors()[0]
                     .getParameters()[position]
                     .getAnnotation(DefaultValue.class);
@@ -181,14 +186,16 @@ class ReferenceTest {
         List<OptionSpec> options = Stream.of("store", "memstore")
                 .flatMap(command -> options(COMMANDS.get(command)).stream())
                 .toList();
-        assertNames("settings.md, option", Table.code(SETTINGS, "option"), options.stream()
-                        .flatMap(option -> Stream.of(option.names()))
-                        .toList());
+        assertNames(
+                "settings.md, option",
+                Table.code(SETTINGS, "option"),
+                options.stream().flatMap(option -> Stream.of(option.names())).toList());
         for (OptionSpec option : options) {
             Row row = rowWith("option", option.longestName());
             assertThat(row.code("option")).contains(option.names());
             if (row.section().equals("Members")) {
-                assertThat(option.names()).contains("--" + dashed(row.code("builder").get(0)));
+                assertThat(option.names())
+                        .contains("--" + dashed(row.code("builder").get(0)));
             }
             Matcher help = DEFAULT_IN_HELP.matcher(String.join(" ", option.description()));
             if (help.find()) {
@@ -209,7 +216,10 @@ class ReferenceTest {
         assertNames("command-line.md", rows.keySet(), COMMANDS.keySet());
         rows.forEach((name, row) -> {
             if (!row.text("options").contains("settings.md")) {
-                assertNames("command-line.md, " + name, row.code("options"), names(COMMANDS.get(name)).stream()
+                assertNames(
+                        "command-line.md, " + name,
+                        row.code("options"),
+                        names(COMMANDS.get(name)).stream()
                                 .filter(option -> !connection.contains(option))
                                 .toList());
             }
@@ -229,19 +239,28 @@ class ReferenceTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {RaftException.Kind.class, StoreException.Kind.class, StartException.Kind.class, StopReason.Kind.class})
+    @ValueSource(
+            classes = {
+                RaftException.Kind.class,
+                StoreException.Kind.class,
+                StartException.Kind.class,
+                StopReason.Kind.class
+            })
     void everyKindHasARow(Class<?> kinds) {
         String section = kinds.getEnclosingClass().getSimpleName();
-        assertNames("errors.md, " + section, Table.code(Table.in(section, Table.rows(page("errors"), "kind")), "kind"), 
-                        Stream.of(kinds.getEnumConstants()).map(Object::toString).toList());
+        assertNames(
+                "errors.md, " + section,
+                Table.code(Table.in(section, Table.rows(page("errors"), "kind")), "kind"),
+                Stream.of(kinds.getEnumConstants()).map(Object::toString).toList());
     }
 
     @Test
     void theCertaintiesAreThoseOfTheNode() {
         List<Row> rows = Table.rows(page("errors"), "certainty");
-        assertNames("errors.md, certainty", Table.code(rows, "certainty"), Stream.of(RaftException.Certainty.values())
-                        .map(Enum::name)
-                        .toList());
+        assertNames(
+                "errors.md, certainty",
+                Table.code(rows, "certainty"),
+                Stream.of(RaftException.Certainty.values()).map(Enum::name).toList());
         for (Failure.Kind kind : Failure.Kind.values()) {
             rows.stream()
                     .filter(row -> row.code("kind").contains(kind.name()))
@@ -285,7 +304,8 @@ class ReferenceTest {
                 .filter(each -> each.text("what").startsWith(what))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("limits.md has no row that begins with: " + what));
-        return new SizeConverter().convert(row.text("limit").split("[,;] ", 2)[0].replace(",", ""));
+        return new SizeConverter()
+                .convert(row.text("limit").split("[,;] ", 2)[0].replace(",", ""));
     }
 
     private static void assertNames(String place, Collection<String> written, Collection<String> actual) {

@@ -94,8 +94,8 @@ public final class OperatorCalls {
     public CompletableFuture<Boolean> checkAdministrator() {
         return run(
                 timeout,
-                () -> find().thenCompose(
-                                found -> call(found.clusterId(), found.address(), CallKind.STATUS, new byte[0], timeout))
+                () -> find().thenCompose(found ->
+                                call(found.clusterId(), found.address(), CallKind.STATUS, new byte[0], timeout))
                         .thenApply(status -> true));
     }
 

@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
 
 /** Prints locks as a table or as JSON. Their texts come from any client, and must not control a terminal. */
 public final class LockReport {
-    private static final List<String> HEAD = List.of("LOCK", "KIND", "STATE", "TOKEN", "PROCESS", "LEASE", "SINCE", "VALUE");
+    private static final List<String> HEAD =
+            List.of("LOCK", "KIND", "STATE", "TOKEN", "PROCESS", "LEASE", "SINCE", "VALUE");
     private static final int MAX_CHARACTERS = 100;
 
     private LockReport() {}

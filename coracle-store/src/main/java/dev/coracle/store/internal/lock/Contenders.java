@@ -89,7 +89,8 @@ final class Contenders {
                                 entry.createRevision(),
                                 entry.lease(),
                                 Contender.Origin.SHEDLOCK,
-                                value.map(text -> shorten(text.split(" ", 2)[0])).orElse(null),
+                                value.map(text -> shorten(text.split(" ", 2)[0]))
+                                        .orElse(null),
                                 time.orElse(null),
                                 false,
                                 ""));

@@ -158,7 +158,8 @@ public final class LeaseKeeper {
                 // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
                 nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }
-            // A step of its own, so that no error in it keeps the lease from being renewed. The next tick makes up for one.
+            // A step of its own, so that no error in it keeps the lease from being renewed. The next tick makes up for
+            // one.
             scheduler.schedule(this::tendHolds, 0, thrown -> {});
             long delayNanos = Math.min(leftNanos, Math.min(ttl.toNanos() / TICKS_PER_TTL, MAX_PAUSE_NANOS));
             scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));

@@ -76,7 +76,8 @@ final class Presence {
         scheduler.whenDone(
                 requests.once(new Request.Write(new Op.Txn(txn.conditions(), success, txn.failure())), timeout),
                 (reply, failure) -> {
-                    boolean put = failure == null && ((Reply.Ran) reply).result().succeeded();
+                    boolean put =
+                            failure == null && ((Reply.Ran) reply).result().succeeded();
                     named.set(put);
                     if (put) {
                         outcome.complete(withoutLastResult((Reply.Ran) reply));

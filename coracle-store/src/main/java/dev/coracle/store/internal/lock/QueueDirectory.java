@@ -39,7 +39,8 @@ public final class QueueDirectory implements LockDirectory {
     private final LeaseKeeper keeper;
 
     /** @param roleCheck fails unless the members let this process administer the cluster */
-    public QueueDirectory(Keys keys, Supplier<CompletableFuture<?>> roleCheck, Scheduler scheduler, LeaseKeeper keeper) {
+    public QueueDirectory(
+            Keys keys, Supplier<CompletableFuture<?>> roleCheck, Scheduler scheduler, LeaseKeeper keeper) {
         this.keys = keys;
         this.roleCheck = roleCheck;
         this.scheduler = scheduler;
@@ -93,14 +94,22 @@ public final class QueueDirectory implements LockDirectory {
 
     private CompletableFuture<List<LockState>> states(List<QueueKeys> queues) {
         Contenders contenders = new Contenders(keys, keeper);
-        return each(queues, queue -> content(queue, MAX_LISTED)
-                        .thenCompose(content -> each(content.holders(), entry -> contenders.holder(queue, entry))
-                                .thenCombine(
-                                        each(content.waiters(), entry -> contenders.waiter(queue, entry)),
-                                        (holders, waiters) -> new LockState(
-                                                queue.name(), queue.kind(), holders, waiters, content.unlisted()))))
+        return each(
+                        queues,
+                        queue -> content(queue, MAX_LISTED)
+                                .thenCompose(content -> each(
+                                                content.holders(), entry -> contenders.holder(queue, entry))
+                                        .thenCombine(
+                                                each(content.waiters(), entry -> contenders.waiter(queue, entry)),
+                                                (holders, waiters) -> new LockState(
+                                                        queue.name(),
+                                                        queue.kind(),
+                                                        holders,
+                                                        waiters,
+                                                        content.unlisted()))))
                 .thenApply(states -> states.stream()
-                        .filter(state -> !state.holders().isEmpty() || !state.waiters().isEmpty())
+                        .filter(state ->
+                                !state.holders().isEmpty() || !state.waiters().isEmpty())
                         .toList());
     }
 
@@ -118,11 +127,14 @@ public final class QueueDirectory implements LockDirectory {
     }
 
     private CompletableFuture<Optional<Contender>> free(QueueKeys queue, long token) {
-        return content(queue, MAX_SEARCHED).thenCompose(content -> content.holders().stream()
-                .filter(entry -> entry.createRevision() == token)
-                .findFirst()
-                .map(entry -> new Contenders(keys, keeper).holder(queue, entry).thenCompose(holder -> delete(entry, holder)))
-                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
+        return content(queue, MAX_SEARCHED)
+                .thenCompose(content -> content.holders().stream()
+                        .filter(entry -> entry.createRevision() == token)
+                        .findFirst()
+                        .map(entry -> new Contenders(keys, keeper)
+                                .holder(queue, entry)
+                                .thenCompose(holder -> delete(entry, holder)))
+                        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
     }
 
     /** A key holds until it is deleted. But etcd's clients and ShedLock use the same key again, with another token. */

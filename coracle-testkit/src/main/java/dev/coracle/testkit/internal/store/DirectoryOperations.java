@@ -44,11 +44,16 @@ final class DirectoryOperations {
     private void inspect(User user, SplittableRandom random) throws InterruptedException {
         int from = user.journal.newest();
         List<LockState> locks = join(
-                        user, "LockDirectory.list/3", directory(user).list(LockOperations.PREFIX, "", 1 + random.nextInt(3)))
+                        user,
+                        "LockDirectory.list/3",
+                        directory(user).list(LockOperations.PREFIX, "", 1 + random.nextInt(3)))
                 .locks();
         if (!locks.isEmpty() && random.nextBoolean()) {
             from = user.journal.newest();
-            locks = join(user, "LockDirectory.find/1", directory(user).find(locks.get(0).name()));
+            locks = join(
+                    user,
+                    "LockDirectory.find/1",
+                    directory(user).find(locks.get(0).name()));
         }
         for (LockState lock : locks) {
             List<Long> listed = Stream.concat(lock.holders().stream(), lock.waiters().stream())
@@ -58,7 +63,9 @@ final class DirectoryOperations {
                     .where(from, keys -> queueOf(keys, lock.name()).equals(listed))
                     .findAny()
                     .isPresent();
-            if (!user.generation.isOver && lock.unlisted() == 0 && (!seen || lock.holders().size() != 1)) {
+            if (!user.generation.isOver
+                    && lock.unlisted() == 0
+                    && (!seen || lock.holders().size() != 1)) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is shown a queue that never was: " + lock);
             }
         }
@@ -98,17 +105,23 @@ final class DirectoryOperations {
         long lease = user.join("Keys.grant/1", user.keys().grant(rules.ttl())).id();
         Op.Put put = Op.put(name + "/" + Long.toHexString(lease), "").withLease(lease);
         long token = user.join("Keys.put/1", user.keys().put(put)).revision();
-        if (takeAway(user, name, token, token - 1).filter(holder -> holder.warning().isEmpty()).isPresent()) {
+        if (takeAway(user, name, token, token - 1)
+                .filter(holder -> holder.warning().isEmpty())
+                .isPresent()) {
             context.violated(Invariant.FREED_HOLDS_END, name + " of a foreign holder is freed without a warning");
         }
         var unused = join(user, "LockDirectory.revoke/1", directory(user).revoke(lease));
     }
 
-    private Optional<Contender> takeAway(User user, String name, long token, long wrongToken) throws InterruptedException {
-        if (join(user, "LockDirectory.free/2", directory(user).free(name, wrongToken)).isPresent() && !user.generation.isOver) {
+    private Optional<Contender> takeAway(User user, String name, long token, long wrongToken)
+            throws InterruptedException {
+        if (join(user, "LockDirectory.free/2", directory(user).free(name, wrongToken))
+                        .isPresent()
+                && !user.generation.isOver) {
             context.violated(Invariant.FREED_HOLDS_END, name + " with token " + token + " is freed by " + wrongToken);
         }
-        Optional<Contender> freed = join(user, "LockDirectory.free/2", directory(user).free(name, token));
+        Optional<Contender> freed =
+                join(user, "LockDirectory.free/2", directory(user).free(name, token));
         if (!user.generation.isOver && !queueOf(user.journal.keys(), name).isEmpty()) {
             context.violated(Invariant.FREED_HOLDS_END, name + " is still held after it was freed");
         }
@@ -128,7 +141,8 @@ final class DirectoryOperations {
                 context.violated(Invariant.FREED_HOLDS_END, "the freed " + hold + " of " + user + " stays valid");
                 return;
             }
-            var unused = user.join("Keys.get/1", user.keys().get(Op.get(hold.guard().span())));
+            var unused =
+                    user.join("Keys.get/1", user.keys().get(Op.get(hold.guard().span())));
             user.rest(ttl.dividedBy(20), random);
             if (context.nowNanos() - startNanos > ttl.toNanos() / 10) {
                 return;

@@ -83,7 +83,8 @@ public final class Users {
         LockOperations locks = new LockOperations(context, holds, rules, () -> !active);
         SharingOperations sharing = new SharingOperations(context, holds, rules);
         DirectoryOperations directory = new DirectoryOperations(context, rules);
-        operations = Stream.of(locks.all(), sharing.all(), maps.all(), keys.all(), watches.all(), directory.all(), filling)
+        operations = Stream.of(
+                        locks.all(), sharing.all(), maps.all(), keys.all(), watches.all(), directory.all(), filling)
                 .flatMap(List::stream)
                 .toList();
     }
