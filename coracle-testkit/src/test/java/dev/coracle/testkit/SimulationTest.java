@@ -50,6 +50,7 @@ class SimulationTest {
                     "Raft.lowestApplicationVersion/0",
                     "Raft.requiredApplicationVersion/0",
                     "RaftClient.members/0",
+                    "ClusterClient.kind/0",
                     "ClientSession.id/0",
                     "ClientSession.nextSequence/0"),
             "sends nothing; the commands of the resumed session are operations",

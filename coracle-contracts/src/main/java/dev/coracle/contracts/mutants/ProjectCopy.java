@@ -175,6 +175,9 @@ public class ProjectCopy extends URLClassLoader {
         if (slash < 0 || file.startsWith("internal/")) {
             return "coracle-framework";
         }
+        if (file.startsWith("transport/grpc/")) {
+            return "coracle-transport-grpc";
+        }
         String folder = file.substring(0, slash);
         return "coracle-" + (folder.equals("raft") ? "core" : folder);
     }

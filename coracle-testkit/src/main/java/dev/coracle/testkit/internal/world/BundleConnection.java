@@ -80,9 +80,13 @@ final class BundleConnection implements OutgoingCalls.Link {
         onBroken = action;
     }
 
-    /** Sends a request. Returns null if the connection takes no new ones. */
+    /**
+     * Sends a request. Returns null if the connection takes no new ones. A simulated caller knows at once that the port has
+     * closed, so a test's first request after a kill is refused and retried, instead of having an unknown outcome.
+     */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout) {
+        open &= port.equals(wires.listening(address));
         return open ? calls.add(request, timeout.toNanos(), true) : null;
     }
 
