@@ -16,11 +16,11 @@ public interface Counter {
 
     /** Like {@link #add}, with a future. */
     default CompletableFuture<Long> addAsync(long delta) {
-        return CompletableFuture.supplyAsync(() -> add(delta));
+        return CompletableFuture.completedFuture(this).thenApply(self -> add(delta));
     }
 
     /** Like {@link #get}, with a future. */
     default CompletableFuture<Long> getAsync() {
-        return CompletableFuture.supplyAsync(this::get);
+        return CompletableFuture.completedFuture(this).thenApply(self -> get());
     }
 }

@@ -35,9 +35,9 @@ public interface Hold extends AutoCloseable {
 
     /**
      * Like {@link #close}, with a future. The hold is invalid at once. The future fails with {@link HoldLostException} if the hold
-     * was lost before. In other implementations than Coracle's, this by default runs {@code close} on the common pool.
+     * was lost before. In other implementations than Coracle's, this by default runs {@code close} on the calling thread.
      */
     default CompletableFuture<Void> closeAsync() {
-        return CompletableFuture.runAsync(this::close);
+        return CompletableFuture.completedFuture(this).thenRun(this::close);
     }
 }

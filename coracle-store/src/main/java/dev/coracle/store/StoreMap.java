@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
  * <p>The methods that return a future do not block, and the future fails as they would. Calls that are pending at the same time
  * take effect in any order, and cancelling a future does not take a change back. Callbacks may block, as with {@link Keys}. Values
  * are decoded on the threads of callbacks, so a callback should call {@link #get} and not wait for {@link #getAsync}. In other
- * implementations than Coracle's, these methods by default run the blocking ones on the common pool.
+ * implementations than Coracle's, these methods by default run the blocking ones on the calling thread.
  *
  * @param <V> the values, which are never null
  */
@@ -72,51 +72,51 @@ public interface StoreMap<V> {
 
     /** Like {@link #get}, with a future. */
     default CompletableFuture<Optional<V>> getAsync(String key) {
-        return CompletableFuture.supplyAsync(() -> get(key));
+        return CompletableFuture.completedFuture(this).thenApply(self -> get(key));
     }
 
     /** Like {@link #put(String, Object)}, with a future. */
     default CompletableFuture<Void> putAsync(String key, V value) {
-        return CompletableFuture.runAsync(() -> put(key, value));
+        return CompletableFuture.completedFuture(this).thenRun(() -> put(key, value));
     }
 
     /** Like {@link #put(String, Object, Duration)}, with a future. */
     default CompletableFuture<Void> putAsync(String key, V value, Duration ttl) {
-        return CompletableFuture.runAsync(() -> put(key, value, ttl));
+        return CompletableFuture.completedFuture(this).thenRun(() -> put(key, value, ttl));
     }
 
     /** Like {@link #putIfAbsent(String, Object)}, with a future. */
     default CompletableFuture<Boolean> putIfAbsentAsync(String key, V value) {
-        return CompletableFuture.supplyAsync(() -> putIfAbsent(key, value));
+        return CompletableFuture.completedFuture(this).thenApply(self -> putIfAbsent(key, value));
     }
 
     /** Like {@link #putIfAbsent(String, Object, Duration)}, with a future. */
     default CompletableFuture<Boolean> putIfAbsentAsync(String key, V value, Duration ttl) {
-        return CompletableFuture.supplyAsync(() -> putIfAbsent(key, value, ttl));
+        return CompletableFuture.completedFuture(this).thenApply(self -> putIfAbsent(key, value, ttl));
     }
 
     /** Like {@link #replace}, with a future. */
     default CompletableFuture<Boolean> replaceAsync(String key, V expected, V value) {
-        return CompletableFuture.supplyAsync(() -> replace(key, expected, value));
+        return CompletableFuture.completedFuture(this).thenApply(self -> replace(key, expected, value));
     }
 
     /** Like {@link #compute}, with a future. The function runs where callbacks do. */
     default CompletableFuture<Optional<V>> computeAsync(String key, UnaryOperator<Optional<V>> function) {
-        return CompletableFuture.supplyAsync(() -> compute(key, function));
+        return CompletableFuture.completedFuture(this).thenApply(self -> compute(key, function));
     }
 
     /** Like {@link #remove}, with a future. */
     default CompletableFuture<Boolean> removeAsync(String key) {
-        return CompletableFuture.supplyAsync(() -> remove(key));
+        return CompletableFuture.completedFuture(this).thenApply(self -> remove(key));
     }
 
     /** Like {@link #size}, with a future. */
     default CompletableFuture<Long> sizeAsync() {
-        return CompletableFuture.supplyAsync(this::size);
+        return CompletableFuture.completedFuture(this).thenApply(self -> size());
     }
 
     /** Like {@link #toMap}, with a future. */
     default CompletableFuture<Map<String, V>> toMapAsync() {
-        return CompletableFuture.supplyAsync(this::toMap);
+        return CompletableFuture.completedFuture(this).thenApply(self -> toMap());
     }
 }
