@@ -115,7 +115,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 root + ".store",
                 List.of("StoreInspector", "Store$Builder"),
                 List.of("model", "wire", "client", "member", "lock", "facade"),
-                List.of(root + ".testkit", root + ".etcd"));
+                List.of(root + ".testkit", root + ".etcd", root + ".junit"));
     }
 
     static PackageOrder ofTestkit(String root) {

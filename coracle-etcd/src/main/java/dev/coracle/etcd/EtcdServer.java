@@ -61,7 +61,7 @@ public final class EtcdServer implements AutoCloseable {
         private List<URI> advertisedUrls = List.of();
         private @Nullable ServerCredentials tls;
         private @Nullable Supplier<String> metrics;
-        private boolean allowsMoveLeader;
+        private boolean allowMoveLeader;
         private Limits limits = Limits.defaults();
         private Duration tick = Duration.ofSeconds(1);
         private Runnable beforeStep = () -> {};
@@ -114,7 +114,7 @@ public final class EtcdServer implements AutoCloseable {
 
         /** Whether {@code MoveLeader} is served, with which every client can choose the leader. By default it is not. */
         public Builder allowMoveLeader(boolean allowed) {
-            allowsMoveLeader = allowed;
+            allowMoveLeader = allowed;
             return this;
         }
 
@@ -231,7 +231,7 @@ public final class EtcdServer implements AutoCloseable {
         HealthService.addTo(methods);
         ClusterService cluster = new ClusterService(backend, advertiser);
         cluster.addTo(methods);
-        if (settings.allowsMoveLeader) {
+        if (settings.allowMoveLeader) {
             cluster.addMoveLeaderTo(methods);
         }
     }
