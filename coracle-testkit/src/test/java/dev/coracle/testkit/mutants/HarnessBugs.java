@@ -373,8 +373,8 @@ final class HarnessBugs {
                     "a client's requests name no cluster",
                     WHO,
                     "internal/client/ClientTarget.java",
-                    "caller, found.clusterId(), found.address(), task.kind(),",
-                    "caller, 0, found.address(), task.kind(),"),
+                    "caller, found.clusterId(), found.address(), attempt.task(),",
+                    "caller, 0, found.address(), attempt.task(),"),
             new Mutant(
                     "a check's refusal lifts the doubt of an earlier try",
                     ONCE,
