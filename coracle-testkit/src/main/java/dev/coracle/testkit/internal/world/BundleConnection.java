@@ -138,9 +138,8 @@ final class BundleConnection implements OutgoingCalls.Link {
                 received.size(),
                 new ProcessTimers(events, port.process()),
                 frame -> replies.send(() -> {
-                    Runnable completions = calls.receive(frame);
-                    calls.flush();
-                    completions.run();
+                    calls.receive(frame).run();
+                    calls.resume();
                 }));
         for (int i = 0; i < received.size() && !port.process().hasEnded(); i++) {
             BundledResponder responder = new BundledResponder(answers, bundle.number() + i);

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ public final class OutgoingCalls {
     public interface Link {
         /** Whether it can take a frame. Call {@link OutgoingCalls#resume} when it can again. */
         boolean isReady();
+
+        /** Called before a frame is sent by a thread that was woken for it. May give the callers a moment to fill it. */
+        default void awaitMore(LongSupplier queuedBytes, long fullBytes) {}
 
         /** Writes a frame without blocking. Called by one thread at a time. */
         void send(List<CallPart> frame);
@@ -155,17 +159,17 @@ public final class OutgoingCalls {
     public void resume() {
         if (maybeClaimSending()) {
             try {
-                timers.execute(this::send);
+                timers.execute(() -> send(true));
             } catch (OutOfMemoryError noThread) {
-                send();
+                send(false);
             }
         }
     }
 
     /** Sends a frame on this thread, unless none may leave or another thread is sending. */
-    public void flush() {
+    private void flush() {
         if (maybeClaimSending()) {
-            send();
+            send(false);
         }
     }
 
@@ -177,8 +181,15 @@ public final class OutgoingCalls {
         return true;
     }
 
-    private void send() {
+    private synchronized long queuedBytes() {
+        return plain.bytes() + bundled.bytes();
+    }
+
+    private void send(boolean woken) {
         try {
+            if (woken) {
+                link.awaitMore(this::queuedBytes, MAX_BUNDLE_BYTES);
+            }
             sendFrame();
         } finally {
             // After an error, the requests of the frame end at their deadlines.
@@ -266,9 +277,13 @@ public final class OutgoingCalls {
 
     // ---- replies
 
-    /** Takes a frame of replies. Returns the task that completes their futures, which the callers' code may block. */
+    /**
+     * Takes a frame of replies. Returns the task that completes their futures, which the callers' code may block. Call {@link
+     * #resume} after it.
+     */
     public Runnable receive(List<CallPart> replies) {
         @Nullable Call[] calls = new Call[replies.size()];
+        List<@Nullable SentCalls> answered = new ArrayList<>();
         synchronized (this) {
             receivedFrames++;
             batched = replies.size() > 1;
@@ -278,7 +293,7 @@ public final class OutgoingCalls {
                 long firstNumber = reply.number() - Math.floorMod(reply.number(), Bundle.MAX_REQUESTS);
                 if (frame == null || frame.firstNumber != firstNumber) {
                     frame = sent.get(firstNumber);
-                    window.remove(frame);
+                    answered.add(frame);
                 }
                 Call call = frame == null || reply.code() == CallPart.WAITING ? null : frame.get(reply.number());
                 if (call != null) {
@@ -293,6 +308,10 @@ public final class OutgoingCalls {
                 if (call != null) {
                     complete(call, replies.get(i));
                 }
+            }
+            // The window opens only now, so that the callers who were just answered can share the next bundle.
+            synchronized (this) {
+                answered.forEach(window::remove);
             }
         };
     }

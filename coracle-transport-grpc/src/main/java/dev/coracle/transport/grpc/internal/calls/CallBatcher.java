@@ -19,6 +19,7 @@ public final class CallBatcher {
     private final Consumer<List<CallPart>> frames;
     private final Queue<CallPart> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
+    private final FrameFiller filler = new FrameFiller();
     private final Burst.Flush flush = this::flush;
 
     /** Whether a thread is sending or has been scheduled to send. */
@@ -85,6 +86,7 @@ public final class CallBatcher {
     }
 
     private void drain() {
+        filler.await(queuedBytes::get, CallPart.FRAME_BYTES);
         while (!queue.isEmpty() && isReady.getAsBoolean()) {
             sendFrame();
         }

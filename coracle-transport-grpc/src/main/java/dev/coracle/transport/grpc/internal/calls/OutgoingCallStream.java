@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     private final int maxFrameBytes;
     private final Runnable onCallEnded;
     private final OutgoingCalls calls;
+    private final FrameFiller filler = new FrameFiller();
 
     private volatile State state = State.OPENING;
 
@@ -118,6 +120,11 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     }
 
     @Override
+    public void awaitMore(LongSupplier queuedBytes, long fullBytes) {
+        filler.await(queuedBytes, fullBytes);
+    }
+
+    @Override
     public void send(List<CallPart> frame) {
         idle.progressed();
         call.sendMessage(Payload.of(CallPart.CODEC, frame));
@@ -173,8 +180,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
             return;
         }
         Runnable completions = calls.receive(replies);
-        threads.replies.execute(() -> Burst.run(replies.size(), completions));
-        calls.flush();
+        threads.replies.execute(() -> {
+            Burst.run(replies.size(), completions);
+            calls.resume();
+        });
     }
 
     @Override

@@ -91,7 +91,8 @@ class OutgoingCallsTest {
 
     private void receive(CallPart reply) {
         calls.receive(List.of(reply)).run();
-        calls.flush();
+        calls.resume();
+        timers.pass(0);
     }
 
     private void answer(int kind) {
