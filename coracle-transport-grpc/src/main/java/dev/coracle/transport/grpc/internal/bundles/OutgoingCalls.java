@@ -386,6 +386,20 @@ public final class OutgoingCalls {
 
         @Override
         public void run() {
+            try {
+                failOverdue();
+            } catch (OutOfMemoryError e) {
+                // Without a further check, the remaining requests would end only if another one were added.
+                synchronized (OutgoingCalls.this) {
+                    nextCheck = null;
+                    long nowNanos = timers.nanoTime();
+                    checkBy(nowNanos, nowNanos);
+                }
+                throw e;
+            }
+        }
+
+        private void failOverdue() {
             List<Call> overdue = new ArrayList<>();
             long frames;
             synchronized (OutgoingCalls.this) {

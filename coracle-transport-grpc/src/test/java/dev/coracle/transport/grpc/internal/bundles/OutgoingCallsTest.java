@@ -32,6 +32,7 @@ class OutgoingCallsTest {
 
     private final Map<Integer, Long> numbers = new LinkedHashMap<>();
     private boolean ready = true;
+    private boolean heapIsFull;
     private int ended;
     private int bundles;
 
@@ -58,7 +59,12 @@ class OutgoingCallsTest {
                 }
 
                 @Override
-                public void retire() {}
+                public void retire() {
+                    if (heapIsFull) {
+                        heapIsFull = false;
+                        throw new OutOfMemoryError("thrown on purpose by a test");
+                    }
+                }
             },
             timers);
 
@@ -178,6 +184,26 @@ class OutgoingCallsTest {
         assertThat(failure(hasty).kind()).isEqualTo(CallException.Kind.DEADLINE);
         assertThat(failure(hasty).mayHaveArrived()).isFalse();
         assertThat(frames).containsExactly(List.of(5));
+    }
+
+    @Test
+    void aCheckOfDeadlinesThatRunsOutOfMemoryIsRepeated() {
+        List<CompletableFuture<byte[]>> unanswered = closeWindow();
+        heapIsFull = true;
+        assertThatThrownBy(() -> timers.pass(LONG_NANOS)).isInstanceOf(OutOfMemoryError.class);
+        timers.pass(LONG_NANOS);
+        assertThat(unanswered).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void theWindowOpensOnlyWhenTheRepliesHaveBeenDelivered() {
+        closeWindow();
+        Runnable delivery = calls.receive(List.of(CallPart.reply(numbers.get(1), Status.OK, false, null)));
+        var unused = List.of(send(3), send(4));
+        delivery.run();
+        calls.resume();
+        timers.pass(0);
+        assertThat(frames).containsExactly(List.of(3, 4));
     }
 
     @Test
