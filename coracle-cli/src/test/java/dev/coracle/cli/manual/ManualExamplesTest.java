@@ -38,7 +38,6 @@ class ManualExamplesTest {
         String selected = System.getProperty("page", "").replace(".md", "");
         List<Page> pages = Page.all().stream()
                 .filter(page -> page.name().matches("README.md|docs/(guide|reference)/.*"))
-                .filter(page -> !page.name().matches("docs/guide/(store|operating).md"))
                 .filter(page -> selected.isEmpty() || ("/" + page.name()).endsWith("/" + selected + ".md"))
                 .map(this::withOwnPortAndDirectory)
                 .toList();
