@@ -138,6 +138,7 @@ class ArchitectureTest {
                 PackageOrder.ofFramework(ROOT),
                 PackageOrder.ofTransport(ROOT),
                 PackageOrder.ofStore(ROOT),
+                PackageOrder.ofEtcd(ROOT),
                 PackageOrder.ofTestkit(ROOT))) {
             assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
                     .hasSameElementsAs(order.packages());
