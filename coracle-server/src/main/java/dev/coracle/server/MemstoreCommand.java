@@ -5,6 +5,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StartException;
 import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.StorageException;
 import dev.coracle.server.internal.member.MemberProcess;
 import dev.coracle.server.internal.memstore.MapCommand;
@@ -14,6 +15,7 @@ import dev.coracle.server.internal.memstore.MapRoutes;
 import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.SettingsFile;
+import dev.coracle.server.internal.web.MemberMeters;
 import dev.coracle.server.internal.web.WebApi;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -81,10 +83,11 @@ public class MemstoreCommand implements Callable<Integer> {
                 member.builder(store, config).storageObserver(observer).listener(observer);
         MapRoutes routes = new MapRoutes(member.maxEntryBytes(), process.webRequests());
         try (WebApi web = process.begin(logLevels, routes);
-                Raft<MapCommand, Boolean, MapMachine> raft = builder.start()) {
-            if (web != null) {
+                Raft<MapCommand, Boolean, MapMachine> raft = builder.start();
+                MemberMeters meters = web == null ? null : new MemberMeters(raft, observer, store::registerMetrics)) {
+            if (web != null && meters != null) {
                 routes.serve(raft);
-                web.serve(raft, observer, store::registerMetrics);
+                web.serve(raft, meters, new StatusPage(raft, observer));
             }
             return process.awaitEnd(raft, web, ", data " + member.directory());
         }

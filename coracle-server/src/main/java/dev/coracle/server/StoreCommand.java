@@ -84,15 +84,15 @@ public class StoreCommand implements Callable<Integer> {
         Optional.ofNullable(member.requestTimeout()).ifPresent(builder::requestTimeout);
         try (WebApi web = process.begin(logLevels, StateRoutes.NONE);
                 Store store = builder.start(settings);
-                MemberMeters meters = clients == null
+                MemberMeters meters = web == null && clients == null
                         ? null
                         : new MemberMeters(store.member().orElseThrow(), observer, new StoreMetrics(store));
                 EtcdServer etcd = clients == null || meters == null
                         ? null
                         : clients.metrics(meters::scrape).start(store)) {
             Raft<?, ?, ?> raft = store.member().orElseThrow();
-            if (web != null) {
-                web.serve(raft, observer, new StoreMetrics(store), StoreStatusPage.of(store, observer));
+            if (web != null && meters != null) {
+                web.serve(raft, meters, StoreStatusPage.of(store, observer));
             }
             if (maxStateBytes != null) {
                 DaemonThreads.named("store-limit")

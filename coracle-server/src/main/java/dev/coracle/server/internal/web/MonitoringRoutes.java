@@ -1,32 +1,19 @@
 package dev.coracle.server.internal.web;
 
 import dev.coracle.Raft;
-import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.MonitoringEndpoints;
-import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.metrics.StoreStatusPage;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import io.micrometer.core.instrument.binder.MeterBinder;
-import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
-import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
-import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
-import io.micrometer.core.instrument.binder.system.UptimeMetrics;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Serves the {@link StatusPage} at {@code /}, and the {@link MonitoringEndpoints} at {@code /metrics}, {@code /health/live} and
  * {@code /health/ready}.
  */
-final class MonitoringRoutes implements AutoCloseable {
+final class MonitoringRoutes {
     private final PendingRequests pending;
-    private final JvmGcMetrics garbageCollections = new JvmGcMetrics();
     private final AfterStart<MonitoringEndpoints> endpoints = new AfterStart<>();
     private final AfterStart<StatusPage> statusPage = new AfterStart<>();
 
@@ -45,26 +32,9 @@ final class MonitoringRoutes implements AutoCloseable {
         MonitoringEndpoints.PATHS.forEach(path -> HttpText.answerReads(routes, path, this::monitor));
     }
 
-    void serve(Raft<?, ?, ?> member, MemberObserver observer, MeterBinder stateMeters, StatusPage page) {
-        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        new RaftMetrics(member, observer).bindTo(registry);
-        stateMeters.bindTo(registry);
-        List.of(
-                        new JvmInfoMetrics(),
-                        new JvmMemoryMetrics(),
-                        garbageCollections,
-                        new JvmThreadMetrics(),
-                        new ProcessorMetrics(),
-                        new FileDescriptorMetrics(),
-                        new UptimeMetrics())
-                .forEach(meters -> meters.bindTo(registry));
-        endpoints.set(new MonitoringEndpoints(member, registry::scrape));
+    void serve(Raft<?, ?, ?> member, Supplier<String> metrics, StatusPage page) {
+        endpoints.set(new MonitoringEndpoints(member, metrics));
         statusPage.set(page);
-    }
-
-    @Override
-    public void close() {
-        garbageCollections.close();
     }
 
     private void monitor(Context context) {

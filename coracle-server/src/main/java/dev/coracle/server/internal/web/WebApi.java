@@ -1,10 +1,8 @@
 package dev.coracle.server.internal.web;
 
 import dev.coracle.Raft;
-import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.transport.HostPort;
-import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.util.function.Consumer;
 
@@ -43,26 +41,15 @@ public final class WebApi implements AutoCloseable {
         return server.port();
     }
 
-    /**
-     * Begins to answer requests for a member that has started.
-     *
-     * @param observer the observer that the member was built with
-     * @param stateMeters the metrics of its state machine
-     */
-    public void serve(Raft<?, ?, ?> raft, MemberObserver observer, MeterBinder stateMeters) {
-        serve(raft, observer, stateMeters, new StatusPage(raft, observer));
-    }
-
-    /** Begins to answer requests, with a status page that shows more than the members. */
-    public void serve(Raft<?, ?, ?> raft, MemberObserver observer, MeterBinder stateMeters, StatusPage page) {
-        monitoring.serve(raft, observer, stateMeters, page);
+    /** Begins to answer requests for a member that has started. */
+    public void serve(Raft<?, ?, ?> raft, MemberMeters meters, StatusPage page) {
+        monitoring.serve(raft, meters::scrape, page);
         member.serve(raft);
     }
 
     /** Stops listening, and waits a little for the requests that are under way. */
     @Override
     public void close() {
-        monitoring.close();
         server.close();
     }
 }

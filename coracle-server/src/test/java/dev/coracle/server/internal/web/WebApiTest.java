@@ -10,6 +10,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StopReason;
 import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.internal.memstore.HashStore;
 import dev.coracle.server.internal.memstore.MapCommand;
@@ -563,7 +564,10 @@ class WebApiTest {
         MapRoutes routes = new MapRoutes(MAX_VALUE_BYTES, pending);
         WebApi api = listen(ANY_PORT, pending, routes);
         routes.serve(raft);
-        api.serve(raft, new MemberObserver(), store::registerMetrics);
+        MemberObserver observer = new MemberObserver();
+        MemberMeters meters = new MemberMeters(raft, observer, store::registerMetrics);
+        var unused = raft.stopped().whenComplete((reason, failure) -> meters.close());
+        api.serve(raft, meters, new StatusPage(raft, observer));
         return api;
     }
 
