@@ -208,6 +208,14 @@ class GatewayTest extends Served {
     }
 
     @Test
+    void aResponseThatIsTooLargeAsJsonIsRefused() throws IOException {
+        serve(server -> server.limits(new Limits(10, 10, 1, 10, 100)));
+        assertThat(http().post("/v3/maintenance/status", "{}").toString())
+                .startsWith("429 {\"code\":8,")
+                .contains("more than 200 bytes as JSON; ask for less. If the request was a write");
+    }
+
+    @Test
     void streamsShareTheirLimitWithGrpc() throws IOException {
         serve(server -> server.limits(new Limits(10, 10, 1, 10, 1 << 20)));
         client.open(RawClient.WATCH).send(1, Fields.of(1, "k")).next();

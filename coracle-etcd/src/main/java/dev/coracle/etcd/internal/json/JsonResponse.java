@@ -71,7 +71,7 @@ public final class JsonResponse implements Response {
             if (length > maxBytes - size) {
                 throw Status.RESOURCE_EXHAUSTED
                         .withDescription("response: it has more than " + maxBytes
-                                + " bytes as JSON; ask for less. A write has taken effect")
+                                + " bytes as JSON; ask for less. If the request was a write, it has taken effect")
                         .asRuntimeException();
             }
             size += length;
