@@ -97,9 +97,9 @@ public final class StoreExtension
     }
 
     /**
-     * Takes a lock or an election from its holder, or a read-write lock or a semaphore from all its holders. Waiters follow as
-     * after a release. When this returns, the holds are lost if they belong to stores of this extension. Other processes
-     * notice within half their lease's TTL.
+     * Takes a lock or an election from its holder, or a read-write lock or a semaphore from all its holders, up to 100. Waiters
+     * follow as after a release. When this returns, the holds are lost if they belong to stores of this extension. Other
+     * processes notice within half their lease's TTL.
      *
      * @throws IllegalStateException if nobody holds it
      */

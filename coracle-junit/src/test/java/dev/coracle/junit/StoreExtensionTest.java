@@ -3,10 +3,12 @@ package dev.coracle.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Hold;
 import dev.coracle.store.HoldLostException;
 import dev.coracle.store.Store;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -41,6 +43,23 @@ class StoreExtensionTest {
         assertThat(hold.isValid()).isFalse();
         assertThatThrownBy(() -> STORES.takeAway(hold)).hasMessageContaining("has ended");
         assertThatThrownBy(() -> STORES.takeAway("once")).hasMessageContaining("nobody holds \"once\"");
+    }
+
+    @Test
+    void aSharedHoldIsTakenAloneOrWithAllOthers() throws InterruptedException {
+        FencedSemaphore permits = STORES.store().semaphore("shared", 3);
+        Hold first = permits.acquire();
+        List<Hold> others = List.of(
+                permits.acquire(),
+                permits.acquire(),
+                STORES.store().readWriteLock("shared").readLock().acquire());
+
+        STORES.takeAway(first);
+        assertThat(first.isValid()).isFalse();
+        assertThat(others).allMatch(Hold::isValid);
+
+        STORES.takeAway("shared");
+        assertThat(others).noneMatch(Hold::isValid);
     }
 
     @Test
