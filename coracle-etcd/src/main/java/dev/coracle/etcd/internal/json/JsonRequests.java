@@ -158,7 +158,7 @@ public final class JsonRequests {
         } else if (in.peek() == JsonToken.BEGIN_OBJECT) {
             in.beginObject();
             while (in.hasNext()) {
-                in.nextName();
+                var unused = in.nextName();
                 skip(in, depth + 1);
             }
             in.endObject();

@@ -78,7 +78,11 @@ final class Protocols {
         public void handlerAdded(ChannelHandlerContext context) {
             // This is gRPC's initializer, which would run next.
             grpc = context.pipeline().removeLast();
-            timeout = context.executor().schedule(() -> context.close(), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+            timeout = context.executor().schedule(() -> close(context), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+        }
+
+        private void close(ChannelHandlerContext context) {
+            var unused = context.close();
         }
 
         @Override
@@ -103,7 +107,7 @@ final class Protocols {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            var unused = context.close();
+            close(context);
         }
     }
 
