@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Nemesis {
     private static final int MAX_OVERLOADS = 3;
+
+    /** About how long a bundle of commands is under way. */
+    private static final long BUNDLE_NANOS = 2_000_000;
+
     private static final int MAX_MOVES = 2;
     private static final int MAX_THROWING_COMMANDS = 2;
     private static final Set<Fault> LOSE_A_DISK = EnumSet.of(
@@ -250,8 +254,16 @@ public final class Nemesis {
                     SLOW_SNAPSHOTS,
                     APPLICATION_THROWS,
                     HANGING_MACHINE -> processFaults.inject(fault, host, faultRandom);
-            case BRIDGE, ONE_WAY, FLAP, RESET, RESETS, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY ->
+            case BRIDGE, ONE_WAY, FLAP, RESET, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY ->
                 network.inject(fault, host, faultRandom);
+            case RESETS -> {
+                // The usual clients send one request at a time, so only a crowd fills a bundle for a reset to cut.
+                extraClients.ask(host, 8, faultRandom);
+                timer.after(
+                        Duration.ofNanos(faultRandom.nextLong(BUNDLE_NANOS)),
+                        () -> network.inject(fault, host, faultRandom));
+                yield true;
+            }
             case SLOW_DISK, HANGING_DISK, FULL_DISK, SYNC_ERROR, WRITE_ERROR ->
                 diskFaults.inject(fault, host, faultRandom);
             case CRASH_LOOP ->
