@@ -31,6 +31,7 @@ class StoreToolsTest {
     private static long clusterId;
     private static long revision;
     private static String howToAdd;
+    private static String status;
     private static String address;
 
     @BeforeAll
@@ -46,6 +47,10 @@ class StoreToolsTest {
             revision = store.status().revision();
             address = member.raftAddress();
             howToAdd = run(0, "cluster", "add", "--at=" + address);
+            StringWriter text = new StringWriter();
+            PrintWriter out = new PrintWriter(text, true);
+            Main.run(out, out, "cluster", "status", "--at=" + address);
+            status = text.toString();
         }
     }
 
@@ -90,6 +95,11 @@ class StoreToolsTest {
                         "delete prefix \"a\"");
         assertThat(run(0, "describe", "metadata", directory.toString()))
                 .contains("Its state   | revision " + revision + ", keys 3, leases 1, limit 134217728 bytes\n");
+    }
+
+    @Test
+    void theStatusShowsTheSizeAgainstTheLimits() {
+        assertThat(status).containsPattern("store size: .* of 128").contains("store history: ");
     }
 
     @Test

@@ -228,6 +228,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         founderCheck = new FounderCheck(
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
 
+        WarningSource machineStatus = settings.machine instanceof WarningSource source ? source : List::of;
         status = new LocalStatus(
                 node,
                 view,
@@ -240,7 +241,8 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         replica.snapshotGuard()::warnings,
                         protocol::warnings,
                         certificate::warnings,
-                        settings.machine instanceof WarningSource source ? source::warnings : List::of),
+                        machineStatus::warnings),
+                machineStatus::usage,
                 world.threads().heap(),
                 replica::sessionBytes,
                 timing,

@@ -4,6 +4,7 @@ import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
+import dev.coracle.Usage;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberView;
@@ -29,6 +30,7 @@ public final class LocalStatus {
     private final ActivityCounters counters;
     private final TransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
+    private final Supplier<List<Usage>> usage;
     private final Heap heap;
     private final LongSupplier sessionBytes;
     private final Timing timing;
@@ -41,6 +43,7 @@ public final class LocalStatus {
             ActivityCounters counters,
             TransferTracker transfers,
             List<Supplier<List<String>>> warnings,
+            Supplier<List<Usage>> usage,
             Heap heap,
             LongSupplier sessionBytes,
             Timing timing,
@@ -51,6 +54,7 @@ public final class LocalStatus {
         this.counters = counters;
         this.transfers = transfers;
         this.warnings = warnings;
+        this.usage = usage;
         this.heap = heap;
         this.sessionBytes = sessionBytes;
         this.timing = timing;
@@ -106,7 +110,8 @@ public final class LocalStatus {
                 directory.usableBytes(),
                 transfers.transfers(),
                 heap,
-                sessionBytes.getAsLong());
+                sessionBytes.getAsLong(),
+                usage.get());
     }
 
     /** The time since this member learned of the current leader. */

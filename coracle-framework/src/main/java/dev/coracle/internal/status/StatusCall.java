@@ -82,7 +82,8 @@ public final class StatusCall {
             long usableBytes,
             List<SnapshotTransfer> transfers,
             Heap heap,
-            long sessionBytes) {
+            long sessionBytes,
+            List<Usage> usage) {
         return new MemberReport(
                 member,
                 "",
@@ -103,7 +104,8 @@ public final class StatusCall {
                 transfers,
                 stated.level(),
                 heap,
-                sessionBytes);
+                sessionBytes,
+                usage);
     }
 
     /** Encodes a report without its member, which the requester already knows. */
