@@ -99,7 +99,7 @@ class StoreToolsTest {
 
     @Test
     void theStatusShowsTheSizeAgainstTheLimits() {
-        assertThat(status).containsPattern("store size: .* of 128").contains("store history: ");
+        assertThat(status).containsPattern("store size: .* of 134 MB").contains("store history: ");
     }
 
     @Test
