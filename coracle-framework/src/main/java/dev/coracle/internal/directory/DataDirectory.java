@@ -190,6 +190,10 @@ public final class DataDirectory implements AutoCloseable {
             for (String name : storage.list(path)) {
                 List.of(awaitsVote, founder, restoring, firstLevel, waiting).forEach(marker -> marker.recognize(name));
             }
+            if (waiting.value() != null) {
+                // The process that wrote it may have been killed before its sync.
+                storage.syncDirectory(path);
+            }
         } catch (IOException e) {
             throw ClusterFile.ioFailure("list", path, e);
         }
