@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.directory.ClusterFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that all start with the same list of founders, on the real network. */
 @Timeout(90)
@@ -57,6 +61,10 @@ class FoundersTest {
         more.accept(builder);
         starts.add(threads.submit((Callable<Raft<String, Long, Journal>>) builder::start));
         return starts.get(starts.size() - 1);
+    }
+
+    private ClusterFile fileIn(String directory) throws Exception {
+        return ClusterFile.read(World.real().disk(), cluster.directory(directory));
     }
 
     /** Shortens the wait before a cluster is founded. */
@@ -119,6 +127,43 @@ class FoundersTest {
         var returned = start("emptied", 0, builder -> {}).get();
         assertThat(returned.id()).isGreaterThan(replacement.id());
         assertThat(Cluster.lines(returned)).containsExactly("kept");
+    }
+
+    @Test
+    @Tag("long")
+    void copiesOfAWaitingDirectoryGetDifferentIds() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            Files.createFile(Files.createDirectory(cluster.directory("pod" + i)).resolve("waiting.1f"));
+            var unused = start("pod" + i, i, FoundersTest::hurry);
+        }
+        for (int i = 0; i < 3; i++) {
+            assertThat(starts.get(i).get().id()).isEqualTo(i + 1);
+            assertThat(starts.get(i).get().propose("line", Cluster.PATIENCE).join()).isEqualTo(i + 1);
+        }
+    }
+
+    /** @param replicated whether the member got the log before it went down, or only its id */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Tag("long")
+    void aMemberThatWasRemovedWhileItWasDownReturnsWithANewId(boolean replicated) throws Exception {
+        var first = cluster.start("first", builder -> builder.raftAddress(founders.get(0)));
+        cluster.start("second", builder -> builder.join(founders.get(0)));
+        var removed = start("pod", 2, builder -> {}).get();
+        removed.close();
+        first.remove(removed.id()).join();
+        String directory = replicated ? "pod" : "new";
+        if (!replicated) {
+            fileIn("pod")
+                    .withState(ClusterFile.State.NEW)
+                    .write(World.real().disk(), Files.createDirectory(cluster.directory(directory)));
+        }
+
+        // A start may be refused before a handshake has told it of the removal.
+        while (fileIn(directory).state() != ClusterFile.State.LEFT) {
+            var unused = catchThrowable(() -> start(directory, 2, builder -> {}).get().stopped().get());
+        }
+        assertThat(start(directory, 2, builder -> {}).get().id()).isGreaterThan(removed.id());
     }
 
     @Test

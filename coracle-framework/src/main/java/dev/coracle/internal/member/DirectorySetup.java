@@ -266,10 +266,10 @@ final class DirectorySetup {
         }
     }
 
-    private ClusterFile founder(ClusterSearch.Outcome.Found cluster) {
+    private ClusterFile founder(ClusterSearch.Outcome.Found cluster) throws StartException {
         List<Member> members = cluster.members();
         long incarnation = directory.promisedIncarnation();
-        long id = members.get(cluster.incarnations().indexOf(incarnation)).id();
+        long id = self(members).id();
         ClusterFile file = file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
         for (int i = 0; i < members.size(); i++) {
             file = file.withConfirmed(
