@@ -19,6 +19,7 @@ import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -140,6 +141,16 @@ class ClusterSearchTest {
         byte[] stranger = new Presence.InCluster(new Configuration("default", others), 78, others, List.of()).encode();
         assertThat(search((address, round) -> address.equals(B) ? stranger : null))
                 .isEqualTo(new Outcome.Join(List.of(C)));
+    }
+
+    /** Pods of different versions ask each other during an upgrade. */
+    @Test
+    void theFirstFormatOfTheAnswersIsRead() throws Exception {
+        Configuration given = new Configuration("n", List.of(B));
+        assertThat(Presence.decode(HexFormat.of().parseHex("01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
+                .isEqualTo(new Presence.Empty(given, C, 7, "x"));
+        assertThat(Presence.decode(HexFormat.of().parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31" + "0000000100000003623a310000000000000007")))
+                .isEqualTo(new Presence.InCluster(given, CLUSTER, List.of(C), List.of(new Founder(B, 7))));
     }
 
     @Test
