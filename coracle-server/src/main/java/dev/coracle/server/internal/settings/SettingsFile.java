@@ -34,7 +34,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
             "max_state_bytes");
 
     /** The keys for which an empty list would begin a cluster where one was to be joined. */
-    private static final Set<String> NEED_MEMBERS = Set.of("peer_addr", "cluster_config");
+    private static final Set<String> NEED_MEMBERS = Set.of("peer_addr", "cluster_config", "founders");
 
     // The file is read only once, since it may be a pipe.
     private RaftifyConfig config = RaftifyConfig.DEFAULT;

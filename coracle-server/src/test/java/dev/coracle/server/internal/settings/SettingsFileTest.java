@@ -82,6 +82,7 @@ class SettingsFileTest {
             memstore.peer_addr = ''                                | memstore.peer_addr    | must not be empty
             memstore.peer_addr = []                                | memstore.peer_addr    | must not be empty
             memstore.join = []                                     | memstore.join         | must not be empty
+            memstore.founders = []                                 | memstore.founders     | must not be empty
             memstore.members = []                                  | memstore.members      | must not be empty
             memstore.members = ['a:1', 'b:1']                      | memstore.members      | --members: "a:1" must be ID=HOST:PORT
             memstore.join = 'a'                                    | memstore.join         | --join:
