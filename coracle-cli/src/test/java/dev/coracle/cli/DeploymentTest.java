@@ -126,7 +126,7 @@ class DeploymentTest {
         first.loseDisk();
         first.address = "127.0.60." + ++lastAddress;
         first.start();
-        until("it waits while its name leads elsewhere", () -> first.printed().contains("waits to be added"));
+        until("it joins while its name leads elsewhere", () -> first.printed().contains("store ready"));
         members.addAll(List.of(storePod(set, 3), storePod(set, 4)));
         startAtNewAddresses(members.subList(3, 5));
         assertThat(awaitVoters()).contains(2L, 3L).doesNotContain(1L);
