@@ -138,7 +138,8 @@ class FoundersTest {
         }
         for (int i = 0; i < 3; i++) {
             assertThat(starts.get(i).get().id()).isEqualTo(i + 1);
-            assertThat(starts.get(i).get().propose("line", Cluster.PATIENCE).join()).isEqualTo(i + 1);
+            assertThat(starts.get(i).get().propose("line", Cluster.PATIENCE).join())
+                    .isEqualTo(i + 1);
         }
     }
 
@@ -161,7 +162,8 @@ class FoundersTest {
 
         // A start may be refused before a handshake has told it of the removal.
         while (fileIn(directory).state() != ClusterFile.State.LEFT) {
-            var unused = catchThrowable(() -> start(directory, 2, builder -> {}).get().stopped().get());
+            var unused = catchThrowable(
+                    () -> start(directory, 2, builder -> {}).get().stopped().get());
         }
         assertThat(start(directory, 2, builder -> {}).get().id()).isGreaterThan(removed.id());
     }

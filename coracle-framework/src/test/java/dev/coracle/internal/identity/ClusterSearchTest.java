@@ -147,9 +147,12 @@ class ClusterSearchTest {
     @Test
     void theFirstFormatOfTheAnswersIsRead() throws Exception {
         Configuration given = new Configuration("n", List.of(B));
-        assertThat(Presence.decode(HexFormat.of().parseHex("01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
+        assertThat(Presence.decode(HexFormat.of()
+                        .parseHex("01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
                 .isEqualTo(new Presence.Empty(given, C, 7, "x"));
-        assertThat(Presence.decode(HexFormat.of().parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31" + "0000000100000003623a310000000000000007")))
+        assertThat(Presence.decode(HexFormat.of()
+                        .parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31"
+                                + "0000000100000003623a310000000000000007")))
                 .isEqualTo(new Presence.InCluster(given, CLUSTER, List.of(C), List.of(new Founder(B, 7))));
     }
 
