@@ -9,64 +9,36 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An operator's member, and a connected process that holds locks. The simulation checks how soon a holder notices a loss. */
 @Timeout(120)
 class LockDirectoryTest {
+    @RegisterExtension
+    static final OneMember STORE = new OneMember();
+
     private static final Duration PATIENT = Duration.ofSeconds(60);
-    private static Store member;
-    private static LockDirectory locks;
-    private Store worker;
 
-    private static Store.Builder patient() {
-        return Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT);
-    }
-
-    @BeforeAll
-    static void start() throws Exception {
-        member = patient().start(first -> first.raftAddress("127.0.0.1:0").inMemory());
-        locks = member.locks();
-    }
-
-    @BeforeEach
-    void connect() {
-        worker = patient()
-                .processName("worker")
-                .connect(
-                        client -> client.addresses(member.member().orElseThrow().raftAddress()));
-    }
+    private final Store member = STORE.member();
+    private final LockDirectory locks = member.locks();
+    private final Store worker = STORE.connect(OneMember.patient().processName("worker"));
 
     @AfterEach
-    void clear() {
+    void close() {
         worker.close();
     }
 
-    @AfterAll
-    static void close() {
-        member.close();
+    private LockState await(String name, Predicate<LockState> condition) {
+        OneMember.await(() -> locks.find(name).join().stream().anyMatch(condition));
+        return locks.find(name).join().get(0);
     }
 
-    private static LockState await(String name, Predicate<LockState> condition) {
-        while (!Thread.currentThread().isInterrupted()) {
-            List<LockState> found = locks.find(name).join();
-            if (found.size() == 1 && condition.test(found.get(0))) {
-                return found.get(0);
-            }
-            LockSupport.parkNanos(5_000_000);
-        }
-        throw new AssertionError(locks.find(name).join());
-    }
-
-    private static Contender holderOf(String name) {
+    private Contender holderOf(String name) {
         return locks.find(name).join().get(0).holders().get(0);
     }
 
@@ -97,6 +69,16 @@ class LockDirectoryTest {
                 .endsWith(" pid " + ProcessHandle.current().pid());
         assertThat(state.waiters().get(1).process()).isEqualTo("worker");
         first.cancel(false);
+
+        // Processes of other versions read these keys, so they are a format.
+        String name = "coracle:process:" + Long.toHexString(holder.lease());
+        assertThat(STORE.entries(name))
+                .allMatch(entry -> entry.lease() == holder.lease())
+                .map(entry -> entry.key().toStringUtf8() + " " + entry.value().toStringUtf8())
+                .containsExactly(
+                        name + " worker",
+                        name + ":" + hold.token() / 256 + " " + hold.token() + "="
+                                + holder.since().toEpochMilli() + "\n");
     }
 
     @Test

@@ -16,14 +16,16 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 final class OneMember implements BeforeAllCallback, AfterAllCallback {
     private static final Duration PATIENT = Duration.ofSeconds(60);
 
-    private final Store.Builder builder =
-            Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT);
     private @Nullable Store member;
     private @Nullable Store client;
 
+    static Store.Builder patient() {
+        return Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT);
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {
-        member = builder.start(first -> first.raftAddress("127.0.0.1:0").inMemory());
+        member = patient().start(first -> first.raftAddress("127.0.0.1:0").inMemory());
         client = connect();
     }
 
@@ -42,6 +44,10 @@ final class OneMember implements BeforeAllCallback, AfterAllCallback {
     }
 
     Store connect() {
+        return connect(patient());
+    }
+
+    Store connect(Store.Builder builder) {
         return builder.connect(connection ->
                 connection.addresses(member().member().orElseThrow().raftAddress()));
     }
