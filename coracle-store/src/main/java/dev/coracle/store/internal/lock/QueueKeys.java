@@ -51,23 +51,12 @@ record QueueKeys(Kind kind, String name, Span span) {
         } else if (semaphore.matches()) {
             return inParent(Kind.SEMAPHORE, semaphore, folder);
         }
-        return new QueueKeys(Kind.LOCK, unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
+        return new QueueKeys(Kind.LOCK, Names.unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
     }
 
     private static QueueKeys inParent(Kind kind, Matcher parts, ByteString folder) {
         ByteString parent = folder.substring(0, folder.size() - parts.group(2).length() - 1);
-        return new QueueKeys(kind, unescape(parts.group(1)), Span.prefix(parent));
-    }
-
-    /** A name that no escaping gives is one of etcd's, and stays as it is. */
-    private static String unescape(String escaped) {
-        String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
-        return escape(name).equals(escaped) ? name : escaped;
-    }
-
-    /** Unlike {@link Names#escape}, for any length. */
-    private static String escape(String name) {
-        return name.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
+        return new QueueKeys(kind, Names.unescape(parts.group(1)), Span.prefix(parent));
     }
 
     /** Where the keys of the locks are whose names begin with a text. */
@@ -81,7 +70,7 @@ record QueueKeys(Kind kind, String name, Span span) {
     }
 
     private static List<Span> spans(String name, String end, Span shedLock) {
-        String escaped = escape(name);
+        String escaped = Names.escapePrefix(name);
         return Stream.concat(
                         Stream.of(name, escaped, Names.READ_WRITE_LOCKS + escaped, Names.SEMAPHORES + escaped)
                                 .map(start -> Span.prefix(start + end)),

@@ -40,7 +40,18 @@ public final class Names {
 
     /** The name of a structure, escaped so that its keys lie below those of no other structure. */
     public static String escape(String name) {
-        return check(name).replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
+        return escapePrefix(check(name));
+    }
+
+    /** The same for the beginning of a name, which may have any length. */
+    public static String escapePrefix(String prefix) {
+        return prefix.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
+    }
+
+    /** Reverses {@link #escape}. A text that no escaping gives is a name of etcd's clients, and stays as it is. */
+    public static String unescape(String escaped) {
+        String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
+        return escapePrefix(name).equals(escaped) ? name : escaped;
     }
 
     /** The beginning of a key or a value for a message, in printable ASCII. */
