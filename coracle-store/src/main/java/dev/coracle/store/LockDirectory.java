@@ -36,7 +36,10 @@ public interface LockDirectory {
      */
     CompletableFuture<Page> list(String namePrefix, String cursor, int limit);
 
-    /** The locks of a name: none if it is free, and more than one only if structures of several kinds have that name. */
+    /**
+     * The locks of a name: none if it is free, and more than one if several structures have that name, such as a lock and a
+     * semaphore.
+     */
     CompletableFuture<List<LockState>> find(String name);
 
     /**

@@ -92,6 +92,8 @@ class LockDirectoryTest {
                 .token();
         assertThat(locks.free("billing", other.token()).join()).isEmpty();
         assertThat(locks.free("billing", waiting).join()).isEmpty();
+        assertThat(locks.free("billing", 0).join()).isEmpty();
+        assertThat(locks.free("billing", -1).join()).isEmpty();
 
         assertThat(locks.free("billing", billing.token()).join()).isPresent();
 
@@ -101,6 +103,26 @@ class LockDirectoryTest {
         assertThatThrownBy(billing::close).hasMessageContaining("its key was deleted");
         assertThat(other.isValid()).isTrue();
         assertThat(locks.free("billing", billing.token()).join()).isEmpty();
+    }
+
+    @Test
+    void freesALockWhoseQueueFitsNoResult() throws Exception {
+        String name = "\u20ac".repeat(1024);
+        Hold hold = member.lock(name).acquire();
+        long lease = member.keys().grant(PATIENT).join().id();
+        for (int batch = 0; batch < 28; batch++) {
+            member.keys()
+                    .txn(Op.all(IntStream.range(100 * batch, 100 * batch + 100)
+                            .mapToObj(i -> Op.put(name + "/" + Long.toHexString(lease) + "-" + i, "")
+                                    .withLease(lease))
+                            .toArray(Op[]::new)))
+                    .join();
+        }
+        try {
+            assertThat(locks.free(name, hold.token()).join()).isPresent();
+        } finally {
+            member.keys().revoke(lease).join();
+        }
     }
 
     @Test
@@ -155,11 +177,13 @@ class LockDirectoryTest {
                         Op.put("shedlock:report", "host-7 uuid 01").withTtl(PATIENT)))
                 .join();
         Hold reader = worker.readWriteLock("index").readLock().acquire();
-        worker.readWriteLock("index").readLock().acquire();
+        Hold laterReader = worker.readWriteLock("index").readLock().acquire();
         var unusedWriter = worker.readWriteLock("index").writeLock().acquireAsync();
         Hold permit = worker.semaphore("pool", 1).acquire();
         CompletableFuture<Hold> next = worker.semaphore("pool", 1).acquireAsync();
         await("index", state -> state.waiters().size() == 1);
+        var unusedReader = worker.readWriteLock("index").readLock().acquireAsync();
+        await("index", state -> state.waiters().size() == 2);
         await("pool", state -> state.waiters().size() == 1);
 
         assertThat(locks.list("", "", 10).join().locks())
@@ -172,7 +196,12 @@ class LockDirectoryTest {
         assertThat(holderOf("report").since()).isNotNull();
         assertThat(holderOf("/etcd/lock").warning().orElseThrow()).contains(Long.toHexString(lease));
 
-        assertThat(locks.free("index", reader.token()).join()).isPresent();
+        for (LockState state : locks.list("", "", 10).join().locks()) {
+            assertThat(state.waiters())
+                    .allMatch(waiter -> locks.free(state.name(), waiter.token()).join().isEmpty());
+        }
+        assertThat(locks.free("index", laterReader.token()).join()).isPresent();
+        assertThat(holderOf("index").token()).isEqualTo(reader.token());
         assertThat(locks.free("pool", permit.token()).join()).isPresent();
         assertThat(locks.free("report", holderOf("report").token()).join()).isPresent();
         locks.revoke(lease).join();

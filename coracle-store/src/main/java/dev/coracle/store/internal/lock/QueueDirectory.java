@@ -27,10 +27,6 @@ import java.util.function.Supplier;
 public final class QueueDirectory implements LockDirectory {
     private static final int MAX_LOCKS = 1000;
     private static final int MAX_LISTED = 100;
-
-    /** Among how many holders of one lock a token is looked for. */
-    private static final int MAX_SEARCHED = 20_000;
-
     private static final int READS_AT_ONCE = 16;
 
     private final Keys keys;
@@ -94,27 +90,22 @@ public final class QueueDirectory implements LockDirectory {
 
     private CompletableFuture<List<LockState>> states(List<QueueKeys> queues) {
         Contenders contenders = new Contenders(keys, keeper);
-        return each(
-                        queues,
-                        queue -> content(queue, MAX_LISTED)
-                                .thenCompose(content -> each(
-                                                content.holders(), entry -> contenders.holder(queue, entry))
-                                        .thenCombine(
-                                                each(content.waiters(), entry -> contenders.waiter(queue, entry)),
-                                                (holders, waiters) -> new LockState(
-                                                        queue.name(),
-                                                        queue.kind(),
-                                                        holders,
-                                                        waiters,
-                                                        content.unlisted()))))
+        return each(queues, queue -> state(queue, contenders))
                 .thenApply(states -> states.stream()
                         .filter(state ->
                                 !state.holders().isEmpty() || !state.waiters().isEmpty())
                         .toList());
     }
 
-    private CompletableFuture<QueueKeys.Content> content(QueueKeys queue, int limit) {
-        return keys.txn(queue.read(limit)).thenApply(read -> queue.content(read, limit));
+    private CompletableFuture<LockState> state(QueueKeys queue, Contenders contenders) {
+        return keys.txn(queue.read(MAX_LISTED)).thenCompose(read -> {
+            QueueKeys.Content content = queue.content(read, MAX_LISTED);
+            return each(content.holders(), entry -> contenders.holder(queue, entry))
+                    .thenCombine(
+                            each(content.waiters(), entry -> contenders.waiter(queue, entry)),
+                            (holders, waiters) ->
+                                    new LockState(queue.name(), queue.kind(), holders, waiters, content.unlisted()));
+        });
     }
 
     @Override
@@ -127,10 +118,8 @@ public final class QueueDirectory implements LockDirectory {
     }
 
     private CompletableFuture<Optional<Contender>> free(QueueKeys queue, long token) {
-        return content(queue, MAX_SEARCHED)
-                .thenCompose(content -> content.holders().stream()
-                        .filter(entry -> entry.createRevision() == token)
-                        .findFirst()
+        return keys.txn(queue.readHolder(token))
+                .thenCompose(read -> queue.holder(read, token)
                         .map(entry -> new Contenders(keys, keeper)
                                 .holder(queue, entry)
                                 .thenCompose(holder -> delete(entry, holder)))

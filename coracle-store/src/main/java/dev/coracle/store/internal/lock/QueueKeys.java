@@ -8,6 +8,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Names;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -113,6 +114,34 @@ record QueueKeys(Kind kind, String name, Span span) {
         List<KeyValue> firstHolders = holders.stream().limit(limit).toList();
         List<KeyValue> firstWaiters = waiters.stream().limit(limit).toList();
         return new Content(firstHolders, firstWaiters, count - firstHolders.size() - firstWaiters.size());
+    }
+
+    /** Reads what tells whether a token holds, for {@link #holder}. The result is small however long the queue is. */
+    Op.Txn readHolder(long token) {
+        Op.Get own = new Op.Get(
+                kind == Kind.SEMAPHORE ? below(Names.HELD) : span,
+                0,
+                1,
+                Op.Get.Sort.KEY,
+                false,
+                Op.Get.Content.KEYS,
+                new Op.Get.Bounds(token, token),
+                Op.Get.Bounds.NONE);
+        return Op.all(own, oldest(span, 1), oldest(below(Names.WRITE), 1));
+    }
+
+    /** The key of the holder that has a token. A permit has no rivals, and those of a reader are the writers. */
+    Optional<KeyValue> holder(Result.Txn read, long token) {
+        return first(read, 0)
+                .filter(own -> own.createRevision() == token)
+                .filter(own -> kind == Kind.SEMAPHORE
+                        || first(read, isReader(own) ? 2 : 1)
+                                .filter(rival -> rival.createRevision() < token)
+                                .isEmpty());
+    }
+
+    private static Optional<KeyValue> first(Result.Txn read, int index) {
+        return ((Result.Get) read.results().get(index)).first();
     }
 
     boolean isReader(KeyValue entry) {
