@@ -18,7 +18,7 @@ issue() {
     openssl req -new -key "$2" -subj "/CN=$1" -out "$tmp/request"
     openssl ca -batch -notext -config "$tmp/conf" "$by" -keyfile "$tmp/$3" -extfile "$tmp/extensions" \
         -startdate "${5:-20200101}000000Z" -enddate "${6:-21200101}000000Z" -in "$tmp/request" -out "$1.pem"
-    case $3 in authority | other) ;; *) cat "$3.pem" >> "$1.pem" ;; esac
+    case $3 in authority | other | "$1") ;; *) cat "$3.pem" >> "$1.pem" ;; esac
 }
 
 # signer NAME SIGNER [EXTENSIONS [END_DAY]]
@@ -45,6 +45,10 @@ issue one-day ec.key authority $names 20400101 20400102
 issue ca-true ec.key authority "$names basicConstraints=critical,CA:TRUE"
 issue role-as-dns ec.key authority subjectAltName=DNS:coracle:administrator
 issue elsewhere ec.key authority "subjectAltName=DNS:elsewhere.example extendedKeyUsage=serverAuth"
+for role in client administrator; do
+    cp ec.key "$tmp/$role"
+    issue $role ec.key $role subjectAltName=URI:coracle:$role
+done
 
 openssl genrsa -traditional -out pkcs1.key 2048
 issue rsa pkcs1.key authority $names

@@ -48,7 +48,8 @@ public interface LockDirectory {
      * are valid, and only the token protects the resource.</b>
      *
      * <p>If the members check the roles of certificates, this needs {@code coracle:administrator} or that of a member, and
-     * otherwise fails with a {@link RaftException}. That guards against mistakes only: any client can delete keys.
+     * otherwise fails with a {@link RaftException} of the kind {@code REFUSED}. This process asks a member for its role, and then
+     * deletes the key as any client can. So the role guards against mistakes only.
      *
      * @return the former holder; empty if nobody holds the lock with this token, and nothing has changed
      */

@@ -14,6 +14,7 @@ import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Names;
+import dev.coracle.transport.grpc.CallException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -139,16 +140,27 @@ public final class QueueDirectory implements LockDirectory {
     }
 
     private CompletableFuture<?> requireAdministrator() {
-        return roleCheck.get().exceptionallyCompose(failure -> {
-            Throwable cause = Failures.cause(failure);
-            return CompletableFuture.failedFuture(new RaftException(
+        return roleCheck
+                .get()
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(unconfirmed(Failures.cause(failure))));
+    }
+
+    /** Only a member's own refusal is final. */
+    private RaftException unconfirmed(Throwable cause) {
+        if (cause instanceof CallException call && call.kind() == CallException.Kind.REFUSED) {
+            return new RaftException(
                     RaftException.Kind.REFUSED,
                     RaftException.Certainty.NOT_DONE,
                     null,
-                    "nothing was changed, since no member has confirmed that this client may administer the cluster: "
+                    "nothing was changed, since a member has refused to confirm the role coracle:administrator: "
                             + cause.getMessage(),
-                    cause));
-        });
+                    cause);
+        }
+        return scheduler.isClosed()
+                ? Failures.stopped()
+                : Failures.retryable(
+                        RaftException.Kind.NO_LEADER,
+                        "nothing was changed, since no member has answered: " + cause.getMessage());
     }
 
     /** The results for all items in their order, of which only a few are under way at once. */
