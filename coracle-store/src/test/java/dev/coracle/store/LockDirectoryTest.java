@@ -198,7 +198,8 @@ class LockDirectoryTest {
 
         for (LockState state : locks.list("", "", 10).join().locks()) {
             assertThat(state.waiters())
-                    .allMatch(waiter -> locks.free(state.name(), waiter.token()).join().isEmpty());
+                    .allMatch(waiter ->
+                            locks.free(state.name(), waiter.token()).join().isEmpty());
         }
         assertThat(locks.free("index", laterReader.token()).join()).isPresent();
         assertThat(holderOf("index").token()).isEqualTo(reader.token());

@@ -50,13 +50,15 @@ class LockRolesTest {
     void aClientSeesLocksAndOnlyAnAdministratorFreesThem() throws Exception {
         TlsFiles own = tls("member");
         try (Store member = OneMember.patient()
-                .start(first -> first.raftAddress("127.0.0.1:0").inMemory().tls(own).certificateRoles(true))) {
+                .start(first ->
+                        first.raftAddress("127.0.0.1:0").inMemory().tls(own).certificateRoles(true))) {
             String address = member.member().orElseThrow().raftAddress();
             try (Store client = connect(address, tls("client"));
                     Store administrator = connect(address, tls("administrator"))) {
                 long token = member.lock("billing").acquire().token();
                 LockDirectory locks = client.locks();
-                long lease = locks.find("billing").join().get(0).holders().get(0).lease();
+                long lease =
+                        locks.find("billing").join().get(0).holders().get(0).lease();
 
                 assertFails(locks.free("billing", token), RaftException.Certainty.NOT_DONE, "coracle:administrator");
                 assertFails(locks.revoke(lease), RaftException.Certainty.NOT_DONE, "coracle:administrator");
