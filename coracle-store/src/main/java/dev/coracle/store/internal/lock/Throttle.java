@@ -3,8 +3,7 @@ package dev.coracle.store.internal.lock;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Reply;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -20,9 +19,9 @@ final class Throttle {
     private final Scheduler scheduler;
 
     /** Guarded by this, like {@link #waiting}, which is empty unless this is full. */
-    private final Set<CompletableFuture<Reply>> running = new HashSet<>();
+    private final Set<Call> running = new HashSet<>();
 
-    private final Map<CompletableFuture<Reply>, Runnable> waiting = new LinkedHashMap<>();
+    private final Set<Call> waiting = new LinkedHashSet<>();
 
     Throttle(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -30,45 +29,56 @@ final class Throttle {
 
     /** Makes a request at most once, now or later. */
     CompletableFuture<Reply> send(Supplier<CompletableFuture<Reply>> request) {
-        CompletableFuture<Reply> reply = new CompletableFuture<>();
-        Runnable start = () -> scheduler.whenDone(
-                request.get(),
-                (answer, failure) -> {
-                    var unused = failure == null ? reply.complete(answer) : reply.completeExceptionally(failure);
-                },
-                Scheduler.failing(reply));
-        scheduler.whenDone(reply, () -> leave(reply));
+        Call call = new Call(request);
+        scheduler.whenDone(call.reply, () -> leave(call));
         // As a step, so that an error ends the reply for certain, and frees its place.
         scheduler.whenDone(
                 CompletableFuture.completedFuture(true),
                 (now, failure) -> {
-                    if (maybeEnter(reply, start)) {
-                        start.run();
+                    if (maybeEnter(call)) {
+                        call.start();
                     }
                 },
-                Scheduler.failing(reply));
-        return reply;
+                Scheduler.failing(call.reply));
+        return call.reply;
     }
 
-    private synchronized boolean maybeEnter(CompletableFuture<Reply> reply, Runnable start) {
+    private synchronized boolean maybeEnter(Call call) {
         if (running.size() < MAX_RUNNING) {
-            return running.add(reply);
+            return running.add(call);
         }
-        waiting.put(reply, start);
+        waiting.add(call);
         return false;
     }
 
     /** Passes the place on. It does no harm twice, and a second call makes up for one that has thrown. */
-    private synchronized void leave(CompletableFuture<Reply> reply) {
-        waiting.remove(reply);
-        if (running.contains(reply) && !waiting.isEmpty()) {
-            Map.Entry<CompletableFuture<Reply>, Runnable> next =
-                    waiting.entrySet().iterator().next();
-            running.add(next.getKey());
+    private synchronized void leave(Call call) {
+        waiting.remove(call);
+        if (running.contains(call) && !waiting.isEmpty()) {
+            Call next = waiting.iterator().next();
+            running.add(next);
             // On a stack of its own, since all that wait may fail at once.
-            scheduler.schedule(next.getValue(), 0, Scheduler.failing(next.getKey()));
-            waiting.remove(next.getKey());
+            scheduler.schedule(next::start, 0, Scheduler.failing(next.reply));
+            waiting.remove(next);
         }
-        running.remove(reply);
+        running.remove(call);
+    }
+
+    private final class Call {
+        final CompletableFuture<Reply> reply = new CompletableFuture<>();
+        private final Supplier<CompletableFuture<Reply>> request;
+
+        Call(Supplier<CompletableFuture<Reply>> request) {
+            this.request = request;
+        }
+
+        void start() {
+            scheduler.whenDone(
+                    request.get(),
+                    (answer, failure) -> {
+                        var unused = failure == null ? reply.complete(answer) : reply.completeExceptionally(failure);
+                    },
+                    Scheduler.failing(reply));
+        }
     }
 }
