@@ -281,7 +281,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     /**
      * Asks a member whether this client may administer the cluster. That is so unless the members have {@link
      * RaftBuilder#certificateRoles}, and this client's certificate is neither an administrator's nor a member's. The future fails
-     * with a {@code CallException} of the kind {@code REFUSED} if the member refuses, and like those of {@link ClusterClient} if
+     * with a {@link RaftException} of the kind {@code REFUSED} if the member refuses, and like those of {@link ClusterClient} if
      * none answers.
      */
     public CompletableFuture<?> checkAdministrator() {

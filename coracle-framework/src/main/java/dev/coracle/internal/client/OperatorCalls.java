@@ -3,6 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.RaftException;
 import dev.coracle.Verification;
 import dev.coracle.World;
 import dev.coracle.internal.base.HostAndPort;
@@ -96,7 +97,19 @@ public final class OperatorCalls {
                 timeout,
                 () -> find().thenCompose(found ->
                                 call(found.clusterId(), found.address(), CallKind.STATUS, new byte[0], timeout))
-                        .thenApply(status -> true));
+                        .thenApply(status -> true)
+                        .exceptionallyCompose(error -> CompletableFuture.failedFuture(roleFailure(error))));
+    }
+
+    private static Throwable roleFailure(Throwable error) {
+        return Calls.is(CallException.Kind.REFUSED, error)
+                ? new RaftException(
+                        RaftException.Kind.REFUSED,
+                        RaftException.Certainty.NOT_DONE,
+                        null,
+                        "a member has refused to confirm the role coracle:administrator: " + Calls.text(error),
+                        Calls.cause(error))
+                : error;
     }
 
     private CompletableFuture<List<MemberReport>> reports(MembersReply found) {

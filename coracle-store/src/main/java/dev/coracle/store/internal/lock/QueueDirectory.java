@@ -14,7 +14,6 @@ import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Names;
-import dev.coracle.transport.grpc.CallException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -147,13 +146,12 @@ public final class QueueDirectory implements LockDirectory {
 
     /** Only a member's own refusal is final. */
     private RaftException unconfirmed(Throwable cause) {
-        if (cause instanceof CallException call && call.kind() == CallException.Kind.REFUSED) {
+        if (cause instanceof RaftException refusal && refusal.kind() == RaftException.Kind.REFUSED) {
             return new RaftException(
                     RaftException.Kind.REFUSED,
                     RaftException.Certainty.NOT_DONE,
                     null,
-                    "nothing was changed, since a member has refused to confirm the role coracle:administrator: "
-                            + cause.getMessage(),
+                    "nothing was changed, since " + cause.getMessage(),
                     cause);
         }
         return scheduler.isClosed()
