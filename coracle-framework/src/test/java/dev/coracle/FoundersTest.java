@@ -4,19 +4,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.directory.ClusterFile;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Members that all start with the same list of founders, on the real network. */
 @Timeout(90)
@@ -110,6 +122,57 @@ class FoundersTest {
                 .isInstanceOf(StartException.class)
                 .hasMessageContainingAll("interrupted", founders.get(1), founders.get(2));
         assertThat(cluster.directory("pod0").resolve("cluster")).doesNotExist();
+    }
+
+    @Test
+    void aPodThatTheLeaderCannotReachLogsOnceAndKeepsNothingOfItsAttempts() throws Exception {
+        cluster.start("first", builder -> builder.raftAddress(founders.get(0)));
+        var pod = cluster.builder("pod")
+                .advertiseAddress(founders.get(1))
+                .founders(founders.get(0))
+                .tickInterval(Duration.ofMillis(5));
+        List<WeakReference<Object>> waits = new CopyOnWriteArrayList<>();
+        Logger logger = (Logger) LoggerFactory.getLogger(Logging.NAME);
+        Level level = logger.getLevel();
+        List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = events;
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.INFO);
+        try {
+            starts.add(threads.submit(() -> pod.start(notingWaits(waits))));
+            Predicate<ILoggingEvent> refused = event -> event.getMessage().contains("waits to be added");
+            Cluster.until("it is refused", () -> events.stream().anyMatch(refused));
+            waits.clear();
+            Cluster.until("it has tried again", () -> waits.size() >= 8);
+            assertThat(events).filteredOn(refused).hasSize(1);
+            Cluster.until("the first attempt is garbage", () -> {
+                System.gc();
+                return waits.get(0).refersTo(null) && waits.get(1).refersTo(null);
+            });
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(level);
+        }
+    }
+
+    /** The real world, which notes each future that a start waits for. */
+    private static World notingWaits(List<WeakReference<Object>> waits) {
+        World real = World.real();
+        InvocationHandler noting = (proxy, method, arguments) -> {
+            if (method.getName().equals("await")) {
+                waits.add(new WeakReference<>(arguments[0]));
+            }
+            try {
+                return method.invoke(real.threads(), arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        };
+        Object threads =
+                Proxy.newProxyInstance(World.class.getClassLoader(), new Class<?>[] {World.Threads.class}, noting);
+        return new World(real.clock(), real.disk(), real.random(), (World.Threads) threads, real.networks());
     }
 
     @Test

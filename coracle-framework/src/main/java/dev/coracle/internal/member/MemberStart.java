@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,8 @@ final class MemberStart {
 
     /** How many times the intended first leader tries to campaign, at ten attempts per tick. */
     private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
+
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final NodeRunner runner;
     private final NodeSlot node;
@@ -225,9 +228,13 @@ final class MemberStart {
         }
     }
 
-    /** Asks the cluster to add this member, and waits until the change is applied locally. */
+    /**
+     * Asks the cluster to add this member, and waits until the change is applied locally. With founders there is no limit on
+     * the attempts, so each waits through {@code anyOf}, which takes its callbacks off the futures that outlive it.
+     */
     private void join(Settings<?, ?, ?> settings, long firstDeadlineNanos) throws StartException, StorageException {
         long deadlineNanos = firstDeadlineNanos;
+        long loggedNanos = timing.nanoTime() - LOG_INTERVAL_NANOS;
         do {
             try {
                 requestAdmission(settings.seedAddresses(), deadlineNanos);
@@ -236,7 +243,10 @@ final class MemberStart {
                 if (!(settings.mode instanceof Settings.Mode.Founders) || lifecycle.hasStopped() || !isTemporary(e)) {
                     throw e;
                 }
-                LOG.info("{} waits to be added to its cluster: {}", Ids.nameOf(node.id()), e.getMessage());
+                if (timing.nanoTime() - loggedNanos >= LOG_INTERVAL_NANOS) {
+                    loggedNanos = timing.nanoTime();
+                    LOG.info("{} waits to be added to its cluster: {}", Ids.nameOf(node.id()), e.getMessage());
+                }
                 awaitUntil(membershipApplied, timing.nanoTime() + timing.electionNanos());
                 deadlineNanos = timing.nanoTime() + settings.startTimeoutNanos();
             }
@@ -264,22 +274,25 @@ final class MemberStart {
                 .toList();
         CompletableFuture<Done> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
         // The local log may show the change even if the reply was lost.
-        var unusedMember = membershipApplied.thenAccept(accepted::complete);
-        var unusedStop = lifecycle
-                .stopped()
-                .thenAccept(reason -> accepted.completeExceptionally(new StartException(
+        CompletableFuture<Object> first = CompletableFuture.anyOf(accepted, membershipApplied, lifecycle.stopped());
+        var unused = first.thenAccept(outcome -> {
+            if (outcome instanceof StopReason reason) {
+                accepted.completeExceptionally(new StartException(
                         StartException.Kind.REFUSED,
                         "the node stopped while it joined: " + reason.text(),
-                        reason.cause())));
+                        reason.cause()));
+            } else {
+                accepted.complete(Done.DONE);
+            }
+        });
         await(accepted);
     }
 
     /** Waits for a step of the join until the deadline. After that, the step continues in the background. */
     private void awaitUntil(CompletableFuture<Done> step, long deadlineNanos) throws StartException, StorageException {
-        CompletableFuture<Done> finished = step.copy();
-        var unused = lifecycle.stopped().thenAccept(reason -> finished.complete(Done.DONE));
-        worker.schedule(() -> finished.complete(Done.DONE), Math.max(0, deadlineNanos - timing.nanoTime()));
-        await(finished);
+        CompletableFuture<Done> timeout = new CompletableFuture<>();
+        worker.schedule(() -> timeout.complete(Done.DONE), Math.max(0, deadlineNanos - timing.nanoTime()));
+        await(CompletableFuture.anyOf(step, lifecycle.stopped(), timeout));
     }
 
     private <T> T await(CompletableFuture<T> future) throws StartException, StorageException {
