@@ -176,6 +176,7 @@ class RaftAutoConfigurationTest {
                 .contains("coracle.founders: [127.0.0.1:1] must not be given with coracle.members");
         assertThat(failure("coracle.founders=127.0.0.1:1,127.0.0.1:1"))
                 .contains("coracle.founders: the address 127.0.0.1:1 is there twice");
+        assertThat(failure("coracle.founders=")).contains("coracle.founders: give the address of at least one member");
     }
 
     /** What the application prints when it does not start. */

@@ -24,7 +24,8 @@ public final class UnusedVariables {
     /**
      * Returns a warning for each such variable.
      *
-     * @throws IllegalArgumentException if one looks like the misspelled name of an option that is not set otherwise
+     * @throws IllegalArgumentException if one looks like the misspelled name of an option that is not set otherwise, or if an
+     *     empty list of founders would let the member begin a cluster alone
      */
     public static List<String> check(Map<String, String> environment, ParseResult parsed) {
         Map<String, OptionSpec> options = new TreeMap<>();
@@ -37,7 +38,11 @@ public final class UnusedVariables {
             OptionSpec named = options.get(name);
             if (named != null) {
                 String first = firstVariable(named);
-                if (value.isEmpty()) {
+                if (value.isEmpty() && name.equals(PREFIX + "FOUNDERS") && !isDecided(named, parsed)) {
+                    throw new IllegalArgumentException(
+                            name + ": \"\" must not be empty, or each member would begin a"
+                                    + " cluster of its own. Give the first members as HOST:PORT,HOST:PORT,HOST:PORT, or unset it");
+                } else if (value.isEmpty()) {
                     warnings.add(name + ": is empty, and counts as not set");
                 } else if (!first.equals(name)
                         && !environment.getOrDefault(first, "").isEmpty()) {

@@ -203,6 +203,15 @@ class SettingsFileTest {
     }
 
     @Test
+    void emptyFoundersAreRefusedUnlessAnotherOptionSaysHowToBegin() {
+        Map<String, String> environment = Map.of("CORACLE_FOUNDERS", "");
+        assertThatThrownBy(() -> UnusedVariables.check(environment, command.parseArgs(ADDRESS)))
+                .hasMessageContainingAll("CORACLE_FOUNDERS: \"\" must not be empty", "unset it");
+        assertThat(UnusedVariables.check(environment, command.parseArgs(ADDRESS, "--join=a:1")))
+                .containsExactly("CORACLE_FOUNDERS: is empty, and counts as not set");
+    }
+
+    @Test
     void otherVariablesGetAWarningAtMost() {
         Map<String, String> environment = Map.of(
                 "CORACLE_PORT", "1", "CORACLE_WEB_SERVICE_HOST", "a", "CORACLE_PEER_ADDRS", "a:1", "CORACLE_CERT", "");
