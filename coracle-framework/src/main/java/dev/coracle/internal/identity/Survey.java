@@ -55,15 +55,19 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
         return clusters;
     }
 
-    /** Where to ask for an id. An address that only a caller has named is not trusted with that. */
+    /**
+     * Where to ask for an id. An address that only a caller has named is not trusted with that. Older members are the last
+     * choice: they do not say which cluster they are in, and one that was emptied may have begun its own.
+     */
     List<String> joinAddresses(Collection<String> laterPods) {
-        return answers.keySet().stream()
+        List<String> known = members().keySet().stream()
                 .filter(address -> founders().contains(address) || laterPods.contains(address))
-                .filter(address -> answers.get(address) instanceof InCluster member
-                        ? isOurs(member)
-                        : answers.get(address) instanceof OlderMember
-                                && founders().contains(address))
                 .toList();
+        return known.isEmpty()
+                ? founders().stream()
+                        .filter(address -> answers.get(address) instanceof OlderMember)
+                        .toList()
+                : known;
     }
 
     /** Why no cluster may be founded, one text for each address. */

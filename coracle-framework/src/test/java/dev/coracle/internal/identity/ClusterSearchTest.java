@@ -143,6 +143,12 @@ class ClusterSearchTest {
                 .isEqualTo(new Outcome.Join(List.of(C)));
     }
 
+    @Test
+    void aReleasedMemberIsNotAskedWhileAnotherNamesItsCluster() throws Exception {
+        assertThat(search((address, round) -> address.equals(C) ? member(CLUSTER, 1) : null))
+                .isEqualTo(new Outcome.Join(List.of(C)));
+    }
+
     /** Pods of different versions ask each other during an upgrade. */
     @Test
     void theFirstFormatOfTheAnswersIsRead() throws Exception {
