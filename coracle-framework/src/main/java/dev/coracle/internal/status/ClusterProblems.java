@@ -49,7 +49,9 @@ public final class ClusterProblems {
                 .collect(Collectors.groupingBy(
                         MemberReport::leader,
                         Collectors.mapping(report -> Ids.nameOf(report.member().id()), Collectors.joining(", ")))));
-        if (followers.isEmpty()) {
+        if (reports.stream().noneMatch(MemberReport::isAnswered)) {
+            found.add("no member has told its status, so it is unknown whether the cluster works");
+        } else if (followers.isEmpty()) {
             found.add(
                     "no member knows a leader, and nothing can be written: a majority of the voters must run and reach"
                             + " each other");

@@ -152,10 +152,11 @@ public record CertificateRoles(List<String> names, String objection) {
                 || (CLIENT_CALLS.contains(kind) && (administrator || names.contains(CLIENT)))) {
             return Verdict.ACCEPTED;
         }
-        return refused(
-                ADMINISTRATOR_CALLS.contains(kind) || CLIENT_CALLS.contains(kind)
-                        ? "the certificate does not allow this request"
-                        : "the certificate is not that of a member");
+        if (ADMINISTRATOR_CALLS.contains(kind) || CLIENT_CALLS.contains(kind)) {
+            String role = CLIENT_CALLS.contains(kind) ? CLIENT : ADMINISTRATOR;
+            return refused("the certificate does not allow this request", "the URI " + role);
+        }
+        return notAMember();
     }
 
     /** Authorizes a request that only members and administrators may send. */
@@ -170,7 +171,7 @@ public record CertificateRoles(List<String> names, String objection) {
      */
     public Verdict maySpeakAs(long id, @Nullable String address) {
         if (!isMember()) {
-            return refused("the certificate is not that of a member");
+            return notAMember();
         }
         boolean matches = names.contains(MEMBER + '/' + Long.toUnsignedString(id))
                 || address == null
@@ -180,20 +181,26 @@ public record CertificateRoles(List<String> names, String objection) {
                                 name, HostPort.parse(address, "address").host()));
         return matches
                 ? Verdict.ACCEPTED
-                : refused("the certificate is not that of " + Ids.nameOf(id) + " at " + address);
+                : refused(
+                        "the certificate is not that of " + Ids.nameOf(id) + " at " + address,
+                        "that host or the URI " + MEMBER + '/' + Long.toUnsignedString(id));
     }
 
     private boolean isMember() {
         return names.stream().anyMatch(name -> name.equals(MEMBER) || name.startsWith(MEMBER + '/'));
     }
 
-    private Verdict refused(String reason) {
+    private Verdict notAMember() {
+        return refused(
+                "the certificate is not that of a member",
+                "the URI " + MEMBER + " and the member's host, or the URI " + MEMBER + "/ID");
+    }
+
+    private Verdict refused(String reason, String missing) {
         if (!objection.isEmpty()) {
             return Verdict.refused(RefusalCode.IDENTITY, objection);
         }
         return Verdict.refused(
-                RefusalCode.IDENTITY,
-                reason + ": its alternative names are " + names + "; " + CLIENT + ", " + ADMINISTRATOR + " or " + MEMBER
-                        + " grants a role, and a member also needs its host or " + MEMBER + "/ID");
+                RefusalCode.IDENTITY, reason + ": its alternative names are " + names + "; use one with " + missing);
     }
 }

@@ -69,6 +69,15 @@ class ReportedVitalsTest {
     }
 
     @Test
+    void noLeaderIsMissedIfNobodyReports() {
+        MemberReport refusal = StatusCall.silent(Member.voter(1, "a.example:1"), "refused");
+        assertThat(MemberReport.problems(List.of(refusal)))
+                .containsExactly(
+                        "no member has told its status, so it is unknown whether the cluster works",
+                        "node 1 does not answer: refused");
+    }
+
+    @Test
     void revealAMemberThatOnlyTheLeaderMisses() throws Exception {
         List<MemberReport> reports = List.of(report(1, OLDER + VITALS), report(2, OLDER), report(3, OLDER));
         assertThat(MemberReport.problems(reports)).anyMatch(problem -> problem.startsWith("node 3 runs, but"));

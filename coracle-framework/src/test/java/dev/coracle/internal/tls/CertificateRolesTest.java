@@ -11,6 +11,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.Stock;
 import dev.coracle.TestCertificate;
 import dev.coracle.TlsFiles;
+import dev.coracle.internal.rpc.CallKind;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,6 +147,16 @@ class CertificateRolesTest {
                         .isEqualTo(row.get(i + 1));
             }
         }
+    }
+
+    @Test
+    void aRefusalNamesTheRoleThatIsMissing() {
+        assertThat(new CertificateRoles(List.of("coracle:client"))
+                        .mayAdminister()
+                        .text())
+                .endsWith("[coracle:client]; use one with the URI coracle:administrator");
+        assertThat(new CertificateRoles(List.of()).mayCall(CallKind.QUERY).text())
+                .endsWith("[]; use one with the URI coracle:client");
     }
 
     @Test
