@@ -100,6 +100,7 @@ class OperatingGuideTest {
         follow("openssl req .* authority.pem", "");
         follow("openssl req .* member.pem", "");
         follow("openssl req .* client.pem", "");
+        follow("openssl req .* administrator.pem", "");
         follow("export CORACLE_CACERT=.*", "");
 
         open("start-a-cluster");
@@ -112,6 +113,8 @@ class OperatingGuideTest {
 
         open("tls");
         follow("./coracle cluster members .* client.key", "1 .*\n2 .*\n3 .*");
+        follow("./coracle locks .* client.key", ".*");
+        follow("./coracle cluster status .* administrator.key", "NODE .* leader for .*");
     }
 
     private void troubleshoot() throws Exception {
