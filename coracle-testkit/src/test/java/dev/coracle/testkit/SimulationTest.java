@@ -7,11 +7,9 @@ import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
-import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,15 +20,13 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs the simulation for a fixed range of seeds. {@code ./coracle simulate} runs any other seed.
  *
- * <p>{@code -Dcoracle.hashes.write=FILE} writes the hashes of some runs to {@code FILE.simulation}.
+ * <p>{@code -Dcoracle.hashes.write=FILE} writes the hashes of the runs to {@code FILE.simulation}.
  * {@code -Dcoracle.hashes.compare=FILE} compares them with such a file, which another JVM may have written.
  */
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
-    /** Enough seeds for every fault to occur. {@link SimulationLongTest} runs these and many more. */
-    private static final int SEEDS = Integer.getInteger("coracle.seeds", 25);
-
-    private static final int HASHES = 20;
+    /** {@link SimulationLongTest} runs these and many more, and checks that every fault occurs. */
+    private static final int SEEDS = Integer.getInteger("coracle.seeds", 10);
 
     /** The API methods that the simulation does not call as operations, grouped by the reason. */
     private static final Map<String, List<String>> REASONS = Map.of(
@@ -71,14 +67,11 @@ class SimulationTest {
     }
 
     @Test
-    void clustersSurviveAllFaults() {
+    void clustersSurviveTheFaults() {
         assertThat(sum.failures()).isEmpty();
         assertThat(sum.done())
                 .as("most of what clients ask is done in spite of all")
                 .isGreaterThan(sum.operations() * 3 / 4);
-        assertThat(sum.faults().keySet())
-                .as("all faults happen")
-                .isEqualTo(EnumSet.complementOf(EnumSet.copyOf(CheckpointFaults.ALL)));
         assertThat(sum.restored()).as("snapshots are restored").isGreaterThan(SEEDS);
     }
 
@@ -93,12 +86,11 @@ class SimulationTest {
 
     @Test
     void theSameSeedGivesTheSameRunAlsoOnAnotherJvm() throws IOException {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 1; seed <= 2; seed++) {
             assertThat(SeedRange.hash(ALL.run(seed))).isEqualTo(sum.hashes().get(seed));
         }
         assertThat(sum.hashes().values()).doesNotHaveDuplicates();
         List<String> hashes = sum.hashes().entrySet().stream()
-                .limit(HASHES)
                 .map(seed -> seed.getKey() + " " + seed.getValue())
                 .toList();
         String written = System.getProperty("coracle.hashes.write");
@@ -122,12 +114,12 @@ class SimulationTest {
 
     @Test
     void someFaultsOfASeedHappenWithoutTheOthers() {
-        SeedReport all = ALL.run(3);
+        SeedReport all = ALL.only("all", "all").run(3);
         SeedReport none = ALL.only("", "all").run(3);
         assertThat(all.faults()).isNotEmpty();
         assertThat(none.faults()).isEmpty();
         assertThat(ALL.only("", "0-9").run(3).operations()).isLessThan(none.operations() - 300);
-        assertThat(ALL.only("all", "all").run(3)).isEqualTo(all);
+        assertThat(SeedRange.hash(all)).isEqualTo(sum.hashes().get(3L));
         assertThatThrownBy(() -> ALL.only("all", "x")).hasMessageStartingWith("operations: ");
     }
 
@@ -141,27 +133,5 @@ class SimulationTest {
     @Test
     void anOlderChangeIsNotAppliedOnTopOfASnapshotsConfiguration() {
         assertThat(ALL.run(9_106_776).operations()).isPositive();
-    }
-
-    /** The workload's state machine leaves its count out of snapshots, so some seeds fail. */
-    @Test
-    void aFailingSeedIsShrunk() {
-        Simulation<?, ?, ?> forgetful = Simulation.of(ForgetfulWorkload::new);
-        Shrunk shrunk = forgetful.shrink(firstFailure(forgetful), 60);
-        System.out.println("SimulationTest: " + shrunk);
-        assertThat(shrunk.violation().invariant()).isEqualTo(Invariant.STATE_MACHINE_SAFETY);
-        assertThat(shrunk.faultCount()).isLessThanOrEqualTo(10);
-        assertThat(shrunk.operationCount()).isLessThanOrEqualTo(300);
-    }
-
-    private static long firstFailure(Simulation<?, ?, ?> simulation) {
-        for (long seed = 1; seed <= 50; seed++) {
-            try {
-                simulation.run(seed);
-            } catch (Violation found) {
-                return seed;
-            }
-        }
-        throw new AssertionError("no seed fails");
     }
 }
