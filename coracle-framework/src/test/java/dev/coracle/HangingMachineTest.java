@@ -16,10 +16,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.slf4j.LoggerFactory;
 
 /** A state machine that does not return, on real threads. */
+@Execution(ExecutionMode.CONCURRENT)
 class HangingMachineTest {
+    /** Taken before any test runs: while one thread sets up logging, the others get substitutes. */
+    private static final Logger NODE_LOG = (Logger) LoggerFactory.getLogger(RaftNode.class);
+
     private static final class Hanging implements StateMachine<Long, Long> {
         final CompletableFuture<Long> released = new CompletableFuture<>();
         final CompletableFuture<Thread> applier = new CompletableFuture<>();
@@ -131,10 +137,9 @@ class HangingMachineTest {
             }
         };
         appender.start();
-        Logger logger = (Logger) LoggerFactory.getLogger(RaftNode.class);
-        Level before = logger.getLevel();
-        logger.setLevel(Level.WARN);
-        logger.addAppender(appender);
+        Level before = NODE_LOG.getLevel();
+        NODE_LOG.setLevel(Level.WARN);
+        NODE_LOG.addAppender(appender);
         Hanging machine = new Hanging();
         var builder = Raft.builder(machine, Codec.int64(), Codec.int64())
                 .raftAddress("127.0.0.1:0")
@@ -156,8 +161,8 @@ class HangingMachineTest {
             builder.start().close();
         } finally {
             machine.released.complete(0L);
-            logger.detachAppender(appender);
-            logger.setLevel(before);
+            NODE_LOG.detachAppender(appender);
+            NODE_LOG.setLevel(before);
         }
     }
 }

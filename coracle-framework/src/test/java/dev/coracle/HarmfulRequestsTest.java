@@ -15,11 +15,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests whose application code hangs or throws on every member that runs it, on real threads. */
 @Timeout(120)
+@Execution(ExecutionMode.CONCURRENT)
 class HarmfulRequestsTest {
     private static final long HARMFUL = -1;
 

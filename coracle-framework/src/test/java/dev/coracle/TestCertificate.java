@@ -23,7 +23,10 @@ public record TestCertificate(String certificate, String key) {
     public static TestCertificate generate(Path directory, String name, String kind, String names) throws Exception {
         Path store = directory.resolve(name + ".p12");
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-storepass", PASSWORD));
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "-storepass",
+                PASSWORD));
         command.addAll(List.of(("-genkeypair -alias node -keyalg " + kind + " -dname CN=" + name + " -ext san=" + names
                         + " -validity 2 -storetype PKCS12 -keystore " + store)
                 .split(" ")));

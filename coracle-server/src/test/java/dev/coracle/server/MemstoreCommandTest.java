@@ -2,6 +2,7 @@ package dev.coracle.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.server.testing.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -177,6 +179,7 @@ class MemstoreCommandTest {
     }
 
     @Test
+    @Tag("long")
     void whoJoinsAClusterThatRaftifysNodesCanBeMembersOfLearnsItsDialect() throws Exception {
         Process first = start("--raft-addr", "127.0.0.1:0", "--dialect", "raft-rs", "--exit-with-parent");
         Matcher one = ready(first);
@@ -201,6 +204,7 @@ class MemstoreCommandTest {
     }
 
     @Test
+    @Tag("long")
     void anAddressThatIsTakenIsAFailureOnOneLine() throws Exception {
         try (ServerSocket taken = new ServerSocket(0)) {
             String address = "127.0.0.1:" + taken.getLocalPort();
@@ -235,12 +239,7 @@ class MemstoreCommandTest {
     }
 
     private static List<String> command(String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                MemstoreMain.class.getName()));
+        List<String> command = Jvm.command(MemstoreMain.class);
         command.addAll(List.of(arguments));
         return command;
     }

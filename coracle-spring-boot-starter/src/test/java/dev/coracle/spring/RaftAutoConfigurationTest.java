@@ -478,8 +478,8 @@ class RaftAutoConfigurationTest {
     static Path keyStore(Path folder, String name) throws Exception {
         // A certificate that signs itself is an authority, too.
         Path keys = folder.resolve(name + ".p12");
-        String options = " -genkeypair -alias member -keyalg EC -validity 2 -dname CN=" + name
-                + " -ext san=ip:127.0.0.1" + " -storetype PKCS12 -storepass changeit -keystore ";
+        String options = " -J-XX:TieredStopAtLevel=1 -genkeypair -alias member -keyalg EC -validity 2 -dname CN=" + name
+                + " -ext san=ip:127.0.0.1 -storetype PKCS12 -storepass changeit -keystore ";
         String command = Path.of(System.getProperty("java.home"), "bin", "keytool") + options + keys;
         Process keytool = new ProcessBuilder(command.split(" "))
                 .redirectErrorStream(true)

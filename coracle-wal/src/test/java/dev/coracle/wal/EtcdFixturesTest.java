@@ -179,7 +179,8 @@ final class EtcdFixturesTest {
             Files.delete(path);
             log.saveSnapshot(metadata, data);
 
-            assertThat(path).hasBinaryContent(file);
+            // hasBinaryContent would take seconds: it reads a byte at a time.
+            assertThat(Files.readAllBytes(path)).isEqualTo(file);
         }
     }
 

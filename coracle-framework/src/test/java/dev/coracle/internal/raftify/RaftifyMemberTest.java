@@ -35,8 +35,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Members of ours in clusters whose others behave as nodes of raftify do, on any machine. */
+@Execution(ExecutionMode.CONCURRENT)
 class RaftifyMemberTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 

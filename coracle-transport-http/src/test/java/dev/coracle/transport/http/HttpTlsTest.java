@@ -55,6 +55,7 @@ class HttpTlsTest {
                     Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
             String[] command = {
                 keytool,
+                "-J-XX:TieredStopAtLevel=1",
                 "-genkeypair",
                 "-alias",
                 "node",

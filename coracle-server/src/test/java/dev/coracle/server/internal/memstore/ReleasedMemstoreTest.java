@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -42,6 +43,16 @@ class ReleasedMemstoreTest {
 
     private final List<Process> processes = new ArrayList<>();
 
+    static List<Path> versionsWithLevels() throws IOException {
+        return Released.versions().stream().filter(Released::hasLevels).toList();
+    }
+
+    static List<Path> versionsBeforeLevels() throws IOException {
+        return Released.versions().stream()
+                .filter(version -> !Released.hasLevels(version))
+                .toList();
+    }
+
     static List<Path> versionsWithBackup() throws IOException {
         return Released.versionsWith("native.backup");
     }
@@ -55,9 +66,16 @@ class ReleasedMemstoreTest {
         processes.forEach(Process::destroyForcibly);
     }
 
+    @Tag("long")
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("versionsBeforeLevels")
+    void aClusterOfTheFirstReleasesGoesOn(Path version, @TempDir Path folder) throws Exception {
+        aClusterGoesOn(version, folder);
+    }
+
     /** The first and the third are the program with the settings of then, the second is a program of a user's own. */
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.server.testing.Released#versions")
+    @MethodSource("versionsWithLevels")
     void aClusterGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "native", folder);
         Process first = start(folder, 1, address(contents, 1));

@@ -35,10 +35,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests that use the shared member run one after the other. Some that wait for members of their own run beside them. */
 @Timeout(120)
 class WebApiTest {
     private static final int MAX_ENTRY_BYTES = 1_000;
@@ -280,6 +283,7 @@ class WebApiTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void whoCannotLeadDoesNotCampaign() throws Exception {
         List<String> addresses = Ports.addresses(2);
         List<Member> members = List.of(
@@ -388,6 +392,7 @@ class WebApiTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aMemberThatIsStillStartingSaysSo() throws Exception {
         try (WebApi early = withoutMember(ANY_PORT)) {
             for (String path : new String[] {"/store/1", "/leader", "/peers", "/debug", "/digest"}) {
@@ -430,6 +435,7 @@ class WebApiTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aMemberWithoutALeaderCannotServe() throws Exception {
         // The other two do not run: there is no majority.
         try (Raft<MapCommand, Boolean, HashStore> alone = builder("alone")
@@ -451,6 +457,7 @@ class WebApiTest {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aMemberThatHasStoppedSaysSo() throws Exception {
         Raft<MapCommand, Boolean, HashStore> stopped = builder("stopped").start();
         try (WebApi api = start(stopped)) {
