@@ -9,7 +9,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.directory.ClusterFile;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
@@ -132,7 +131,7 @@ class FoundersTest {
                 .founders(founders.get(0))
                 .tickInterval(Duration.ofMillis(5));
         List<WeakReference<Object>> waits = new CopyOnWriteArrayList<>();
-        Logger logger = (Logger) LoggerFactory.getLogger(Logging.NAME);
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.coracle");
         Level level = logger.getLevel();
         List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
         ListAppender<ILoggingEvent> log = new ListAppender<>();
@@ -147,6 +146,10 @@ class FoundersTest {
             waits.clear();
             Cluster.until("it has tried again", () -> waits.size() >= 8);
             assertThat(events).filteredOn(refused).hasSize(1);
+            assertThat(events)
+                    .extracting(ILoggingEvent::getFormattedMessage)
+                    .anyMatch(line -> line.contains("a node without an id listens on"))
+                    .noneMatch(line -> line.contains("node " + Long.MAX_VALUE));
             Cluster.until("the first attempt is garbage", () -> {
                 System.gc();
                 return waits.get(0).refersTo(null) && waits.get(1).refersTo(null);

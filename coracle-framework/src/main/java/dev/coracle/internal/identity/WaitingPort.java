@@ -138,6 +138,11 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
     }
 
     @Override
+    public boolean isWaiting() {
+        return true;
+    }
+
+    @Override
     public Verdict admitKind(String clusterKind) {
         return PeerAdmission.admitKind(settings.kind, clusterKind);
     }

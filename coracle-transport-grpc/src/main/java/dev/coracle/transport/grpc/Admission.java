@@ -19,6 +19,14 @@ public interface Admission {
     }
 
     /**
+     * Whether the port belongs to a process that is no member yet. Its id and its cluster's id then mean nothing, and the log
+     * and refusals leave them out. By default false.
+     */
+    default boolean isWaiting() {
+        return false;
+    }
+
+    /**
      * A handshake or a request states what its sender's cluster runs. Asked before the other methods. A refused caller gets
      * a {@link CallException} that {@linkplain CallException#isOtherCluster names another cluster}.
      *

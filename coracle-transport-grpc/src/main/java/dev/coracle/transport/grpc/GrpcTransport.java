@@ -117,7 +117,11 @@ public final class GrpcTransport implements Transport {
             closeThreads();
             throw e;
         }
-        LOG.info("{} listens on {}", Logs.node(config.id), boundAddress());
+        LOG.info("{} listens on {}", name(), boundAddress());
+    }
+
+    private String name() {
+        return config.admission.isWaiting() ? "the temporary port of a node without an id" : Logs.node(config.id);
     }
 
     private TransferResources newTransferResources() {
@@ -284,7 +288,7 @@ public final class GrpcTransport implements Transport {
         outgoing.cancelAll("this node is closing");
         streams.closeAll();
         closeThreads();
-        LOG.info("{} is closed", Logs.node(config.id));
+        LOG.info("{} is closed", name());
     }
 
     private void closeThreads() {

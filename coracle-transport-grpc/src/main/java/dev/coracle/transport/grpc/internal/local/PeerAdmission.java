@@ -62,7 +62,9 @@ public final class PeerAdmission {
             } else {
                 config.listener.misaddressed(handshake);
             }
-            return mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
+            return config.admission.isWaiting()
+                    ? Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is no member yet")
+                    : mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
         }
         if (handshake.group() != config.group) {
             return mismatch(RefusalCode.GROUP, "group", config.group, handshake.group());
