@@ -69,6 +69,11 @@ public abstract class Codec<T> {
         write(value, new ProtobufWriter(presence, out, lengths));
     }
 
+    /** The number of bytes of a value that has no messages within it, if that is known without counting; else -1. */
+    int knownSize(T value) {
+        return -1;
+    }
+
     /** Writes, or counts, a value within another one, whose fields may follow another rule. */
     final void writeWithin(T value, ProtobufWriter outer) throws IOException {
         if (outer.follows(presence)) {

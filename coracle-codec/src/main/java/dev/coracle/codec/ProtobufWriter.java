@@ -124,7 +124,15 @@ public final class ProtobufWriter {
 
     /** A message within this one, written even if it is empty. */
     public <T> void message(int number, Codec<T> codec, T value) throws IOException {
-        if (out == null) {
+        int known = codec.knownSize(value);
+        if (known >= 0) {
+            head(number, known);
+            if (out == null) {
+                size += known;
+            } else {
+                codec.writeWithin(value, this);
+            }
+        } else if (out == null) {
             int place = lengths.begin();
             long before = size;
             codec.writeWithin(value, this);

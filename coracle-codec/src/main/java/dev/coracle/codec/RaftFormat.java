@@ -80,6 +80,20 @@ abstract class RaftFormat implements MessageCodec {
             super(presence);
         }
 
+        /** An entry knows its size with a term and an index, and without the type {@code NORMAL}. */
+        @Override
+        int knownSize(Entry entry) {
+            if (presence == Presence.EXPLICIT) {
+                return entry.encodedSize() + (entry.type() == EntryType.NORMAL ? 2 : 0);
+            }
+            byte @Nullable [] context = entry.context();
+            boolean omitsFields = entry.term() == 0
+                    || entry.index() == 0
+                    || entry.isEmpty()
+                    || (context != null && context.length == 0);
+            return omitsFields ? -1 : entry.encodedSize();
+        }
+
         @Override
         protected void write(Entry entry, ProtobufWriter out) throws IOException {
             out.uint64(1, entry.type().ordinal());
