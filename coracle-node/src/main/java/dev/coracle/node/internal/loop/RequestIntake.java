@@ -83,7 +83,7 @@ final class RequestIntake {
             } else if (request instanceof Request.Replicated<?> replicated) {
                 replicated.setArrivedNanos(nowNanos);
                 openRequests.waiting().addLast(replicated);
-                batchingDelay.arrived();
+                batchingDelay.arrived(nowNanos);
             } else if (request.needsLeader()) {
                 openRequests.waitingForLeader().addLast(request);
             } else {

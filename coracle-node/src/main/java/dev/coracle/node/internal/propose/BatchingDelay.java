@@ -5,15 +5,22 @@ package dev.coracle.node.internal.propose;
  * Proposals that enter the log together are called a batch. Used only by the node's event loop.
  *
  * <p>Many callers send their next command as soon as the previous one is answered. Without a delay, such callers can
- * split into two groups that alternate forever, each waiting for the other's write. So new proposals wait until the
+ * split into groups that alternate forever, each waiting for the other's write. So new proposals wait until the
  * entries in flight are committed, and the callers of those entries have proposed again.
  *
- * <p>If those callers do not propose again in time, the delay was wasted. Delaying is then suspended for longer and
- * longer periods, so that wasted delays cost almost nothing in total.
+ * <p>Each delay is accounted for. It costs the time that its proposals have waited, and saves a commit for each proposal
+ * that has joined them after the last commit. If proposals arrive independently of the answers, it costs more than it
+ * saves, at any rate. Delaying is then suspended for longer and longer periods, so that it costs almost nothing in total.
  */
 public final class BatchingDelay {
     /** The longest delay of a proposal, which is about the duration of two writes to a slow disk. */
     private static final long MAX_WAIT_NANOS = 10_000_000;
+
+    /**
+     * A batch of this many proposals is not delayed. The fixed cost of a commit is then small beside the cost of its
+     * entries, and with several batches under way the members work at the same time.
+     */
+    private static final int FULL_BATCH = 256;
 
     /**
      * Keeps a large batch from waiting for a few slow callers. The delay can end once the number of callers that are
@@ -22,18 +29,27 @@ public final class BatchingDelay {
     private static final int STRAGGLER_DIVISOR = 8;
 
     /**
-     * After a commit, the callers that were answered get some time to propose again. That time is the duration of the
-     * commit divided by this number.
+     * Once two thirds of the callers are back, the delay ends if nobody arrives for this time. The others may be unable
+     * to come, because a small bundle waits for the reply to those before it.
      */
-    private static final int RETURN_TIME_DIVISOR = 4;
+    private static final long GAP_NANOS = 100_000;
+
+    /**
+     * After a commit, its callers get this many times its duration to propose again. Those in other processes need a
+     * round trip, which takes about as long as a commit.
+     */
+    private static final int RETURN_TIME_FACTOR = 2;
 
     /** The minimum time that callers are given to propose again after a commit. It allows for two thread wake-ups. */
     private static final long MIN_RETURN_NANOS = 200_000;
 
-    /**
-     * The upper limit of {@link #pauseFactor}, which sets how long this class stops delaying proposals after a delay
-     * has timed out.
-     */
+    /** Delays may lose the duration of this many commits before they are suspended. Merging groups costs that much. */
+    private static final int CREDIT_COMMITS = 2;
+
+    /** Savings beyond the duration of this many commits are not kept, so that a change of the load is noticed soon. */
+    private static final int MAX_SAVED_COMMITS = 8;
+
+    /** The upper limit of {@link #pauseFactor}. */
     private static final int MAX_PAUSE_FACTOR = 1024;
 
     /**
@@ -54,33 +70,51 @@ public final class BatchingDelay {
     /** The last time that {@link #shouldWait} allowed waiting proposals into the log. */
     private long releasedNanos;
 
-    /**
-     * Whether proposals are being delayed. If so, the delay runs from {@code waitStartNanos} to {@code waitEndNanos}.
-     */
-    private boolean waiting;
+    /** How long the last commit took, up to {@link #MAX_WAIT_NANOS}. */
+    private long commitNanos;
+
+    /** The time of the last commit or arrival. */
+    private long progressNanos;
+
+    /** The number of proposals that are being delayed. The delay runs from {@code waitStartNanos} to {@code waitEndNanos}. */
+    private int delayed;
 
     private long waitStartNanos;
     private long waitEndNanos;
 
+    /** What the current delay has saved its proposals in all, less what it has cost them, until {@code countedNanos}. */
+    private long gainNanos;
+
+    private long countedNanos;
+
+    /** The sum of the gains per proposal of all delays since the last pause. */
+    private long balanceNanos;
+
+    /** The total length of the delays since the last pause. */
+    private long spentNanos;
+
     /**
-     * Sets how long delaying is suspended after a wasted delay, one that timed out before the expected proposals
-     * arrived. The pause lasts this many times as long as the wasted delay. Each wasted delay quadruples the factor,
-     * and each successful delay halves it.
+     * A pause, in which nothing is delayed, lasts this many times as long as the delays before it. Each pause quadruples
+     * the factor. It is halved by each delay that leaves the balance positive, or fills a batch.
      */
     private int pauseFactor = 1;
 
     private long pauseEndNanos;
+    private boolean paused;
 
     /** Records that the proposals of this many callers were committed, so those callers may soon propose again. */
     void answered(int callers, long nowNanos) {
         expectedCallers += callers;
-        returnNanos = nowNanos + Math.max((nowNanos - releasedNanos) / RETURN_TIME_DIVISOR, MIN_RETURN_NANOS);
+        commitNanos = Math.min(nowNanos - releasedNanos, MAX_WAIT_NANOS);
+        returnNanos = nowNanos + Math.max(RETURN_TIME_FACTOR * commitNanos, MIN_RETURN_NANOS);
+        progressNanos = nowNanos;
     }
 
     /** Records the arrival of a proposal. */
-    public void arrived() {
+    public void arrived(long nowNanos) {
         arrived++;
         expectedCallers = Math.max(0, expectedCallers - 1);
+        progressNanos = nowNanos;
     }
 
     /**
@@ -91,45 +125,67 @@ public final class BatchingDelay {
      */
     public boolean shouldWait(int ready, int uncommitted, long nowNanos) {
         if (ready == 0) {
-            waiting = false;
+            delayed = 0;
             return false;
         }
-        if (ready > arrived) {
-            return release(nowNanos);
-        }
-        if (uncommitted == 0 && expectedCallers <= ready / STRAGGLER_DIVISOR) {
-            pauseFactor = waiting ? Math.max(1, pauseFactor / 2) : pauseFactor;
-            return release(nowNanos);
-        }
-        if (!waiting) {
-            if (pauseFactor > 1 && nowNanos - pauseEndNanos < 0) {
-                return release(nowNanos);
-            }
-            waiting = true;
+        paused &= nowNanos - pauseEndNanos < 0;
+        if (delayed == 0) {
             waitStartNanos = nowNanos;
+            gainNanos = 0;
+        } else {
+            gainNanos += (uncommitted == 0 ? (ready - delayed) * commitNanos : 0) - delayed * (nowNanos - countedNanos);
         }
-        waitEndNanos = waitStartNanos + MAX_WAIT_NANOS;
-        if (uncommitted == 0 && returnNanos - waitEndNanos < 0) {
-            waitEndNanos = returnNanos;
-        }
+        countedNanos = nowNanos;
+        waitEndNanos = waitEnd(ready, uncommitted, nowNanos);
         if (nowNanos - waitEndNanos < 0) {
+            delayed = ready;
             return true;
         }
-        pauseFactor = Math.min(4 * pauseFactor, MAX_PAUSE_FACTOR);
-        pauseEndNanos = nowNanos + pauseFactor * Math.min(nowNanos - waitStartNanos, MAX_WAIT_NANOS);
-        return release(nowNanos);
-    }
-
-    private boolean release(long nowNanos) {
+        if (delayed > 0) {
+            account(ready, nowNanos);
+        }
         releasedNanos = nowNanos;
-        waiting = false;
+        delayed = 0;
         expectedCallers = 0;
         arrived = 0;
         return false;
     }
 
+    /** The time at which the delay ends unless something changes. */
+    private long waitEnd(int ready, int uncommitted, long nowNanos) {
+        if (paused || ready > arrived || ready >= FULL_BATCH) {
+            return nowNanos;
+        }
+        long latestNanos = waitStartNanos + MAX_WAIT_NANOS;
+        if (uncommitted > 0) {
+            return latestNanos;
+        }
+        if (expectedCallers <= ready / STRAGGLER_DIVISOR) {
+            return nowNanos;
+        }
+        long endNanos = expectedCallers <= ready / 2 ? progressNanos + GAP_NANOS : returnNanos;
+        return endNanos - latestNanos < 0 ? endNanos : latestNanos;
+    }
+
+    /** Accounts for a delay that has ended, and suspends delaying if it does not pay. */
+    private void account(int batchSize, long nowNanos) {
+        if (batchSize < FULL_BATCH) {
+            balanceNanos = Math.min(balanceNanos + gainNanos / batchSize, MAX_SAVED_COMMITS * commitNanos);
+            spentNanos = Math.min(spentNanos + nowNanos - waitStartNanos, MAX_WAIT_NANOS);
+        }
+        if (balanceNanos > 0 || batchSize >= FULL_BATCH) {
+            pauseFactor = Math.max(1, pauseFactor / 2);
+        } else if (balanceNanos < -CREDIT_COMMITS * commitNanos) {
+            pauseFactor = Math.min(4 * pauseFactor, MAX_PAUSE_FACTOR);
+            pauseEndNanos = nowNanos + pauseFactor * spentNanos;
+            paused = true;
+            balanceNanos = 0;
+            spentNanos = 0;
+        }
+    }
+
     /** Returns the remaining delay of the waiting proposals, or {@link Long#MAX_VALUE} if none are being delayed. */
     public long restNanos(long nowNanos) {
-        return waiting ? Math.max(0, waitEndNanos - nowNanos) : Long.MAX_VALUE;
+        return delayed > 0 ? Math.max(0, waitEndNanos - nowNanos) : Long.MAX_VALUE;
     }
 }

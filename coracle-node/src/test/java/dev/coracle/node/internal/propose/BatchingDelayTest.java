@@ -2,7 +2,13 @@ package dev.coracle.node.internal.propose;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayDeque;
+import java.util.PriorityQueue;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchingDelayTest {
     private static final long MICROSECOND = 1_000;
@@ -13,21 +19,59 @@ class BatchingDelayTest {
 
     private void arrive(int callers) {
         for (int i = 0; i < callers; i++) {
-            batchingDelay.arrived();
+            batchingDelay.arrived(now);
         }
     }
 
-    /** Ten proposals come while ten others are under way, and their callers do not come back; tells how long the ten wait. */
-    private long waitInVain() {
-        arrive(10);
-        long begin = now;
-        while (batchingDelay.shouldWait(10, now - begin < MILLISECOND ? 10 : 0, now)) {
-            now += 10 * MICROSECOND;
-            if (now - begin == MILLISECOND) {
-                batchingDelay.answered(10, now);
+    /** Proposals arrive at planned times, and a commit takes a millisecond, however many are under way. */
+    private final class Load {
+        private record Batch(long committedAt, int size) {}
+
+        final PriorityQueue<Long> arrivals = new PriorityQueue<>();
+        final ArrayDeque<Batch> underWay = new ArrayDeque<>();
+        long elapsed;
+        int ready;
+        int uncommitted;
+        long proposals;
+        long delayedProposals;
+        long batches;
+
+        /** @param onAnswer runs for each committed proposal */
+        void run(long nanos, Runnable onAnswer) {
+            proposals = 0;
+            delayedProposals = 0;
+            batches = 0;
+            boolean delaying = false;
+            for (long end = elapsed + nanos; elapsed < end; elapsed += 20 * MICROSECOND, now += 20 * MICROSECOND) {
+                while (!underWay.isEmpty() && underWay.element().committedAt <= elapsed) {
+                    int size = underWay.remove().size;
+                    uncommitted -= size;
+                    batchingDelay.answered(size, now);
+                    IntStream.range(0, size).forEach(caller -> onAnswer.run());
+                }
+                for (; !arrivals.isEmpty() && arrivals.element() <= elapsed; arrivals.remove()) {
+                    arrive(1);
+                    ready++;
+                }
+                if (batchingDelay.shouldWait(ready, uncommitted, now)) {
+                    delaying = true;
+                } else if (ready > 0) {
+                    underWay.add(new Batch(elapsed + MILLISECOND, ready));
+                    uncommitted += ready;
+                    proposals += ready;
+                    delayedProposals += delaying ? ready : 0;
+                    batches++;
+                    ready = 0;
+                    delaying = false;
+                }
             }
         }
-        return now - begin;
+    }
+
+    private static Random seeded() {
+        long seed = Long.getLong("coracle.seed", 1);
+        System.out.println("seed " + seed);
+        return new Random(seed);
     }
 
     @Test
@@ -51,7 +95,7 @@ class BatchingDelayTest {
         now += MILLISECOND;
         batchingDelay.answered(40, now);
         assertThat(batchingDelay.shouldWait(20, 0, now)).isTrue();
-        assertThat(batchingDelay.restNanos(now)).isEqualTo(MILLISECOND / 4);
+        assertThat(batchingDelay.restNanos(now)).isEqualTo(2 * MILLISECOND);
         arrive(33);
         assertThat(batchingDelay.shouldWait(53, 0, now))
                 .as("7 of 60 are missing")
@@ -64,17 +108,50 @@ class BatchingDelayTest {
     }
 
     @Test
-    void delaysBecomeRarerWhenCallersDoNotReturn() {
-        arrive(10);
-        assertThat(batchingDelay.shouldWait(10, 0, now)).isFalse();
-        assertThat(waitInVain()).isEqualTo(5 * MILLISECOND / 4);
-        long waited = 0;
-        long begin = now;
-        while (now - begin < 10_000 * MILLISECOND) {
-            waited += waitInVain();
-            now += MILLISECOND;
+    void theLastThirdOfTheCallersIsAwaitedOnlyWhileMoreKeepComing() {
+        arrive(60);
+        assertThat(batchingDelay.shouldWait(60, 0, now)).isFalse();
+        now += MILLISECOND;
+        batchingDelay.answered(60, now);
+        arrive(40);
+        assertThat(batchingDelay.shouldWait(40, 0, now)).isTrue();
+        now += 99 * MICROSECOND;
+        arrive(1);
+        assertThat(batchingDelay.shouldWait(41, 0, now)).isTrue();
+        now += 100 * MICROSECOND;
+        assertThat(batchingDelay.shouldWait(41, 0, now)).isFalse();
+    }
+
+    @Test
+    void aFullBatchIsNotDelayed() {
+        arrive(255);
+        assertThat(batchingDelay.shouldWait(255, 500, now)).isTrue();
+        arrive(1);
+        assertThat(batchingDelay.shouldWait(256, 500, now)).isFalse();
+    }
+
+    @Test
+    void callersThatNeedARoundTripToComeBackShareOneCommit() {
+        Random random = seeded();
+        Load load = new Load();
+        random.longs(64, 0, 2 * MILLISECOND).forEach(load.arrivals::add);
+        Runnable comeBack = () -> load.arrivals.add(load.elapsed + random.nextLong(500, 1_000) * MICROSECOND);
+        load.run(100 * MILLISECOND, comeBack);
+        load.run(1_000 * MILLISECOND, comeBack);
+        assertThat(load.proposals / load.batches).isGreaterThan(48);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 500, 1_000, 2_000, 5_000, 20_000, 50_000})
+    void proposalsThatArriveAtRandomAreHardlyEverDelayed(int perSecond) {
+        Random random = seeded();
+        Load load = new Load();
+        for (long at = 0; at < 12_000 * MILLISECOND; at += (long) (random.nextExponential() * 1e9 / perSecond)) {
+            load.arrivals.add(at);
         }
-        assertThat(waited).isBetween(MILLISECOND, 20 * MILLISECOND);
+        load.run(4_000 * MILLISECOND, () -> {});
+        load.run(8_000 * MILLISECOND, () -> {});
+        assertThat(load.delayedProposals).isLessThan(load.proposals / 100);
     }
 
     @Test
