@@ -1,10 +1,13 @@
 package dev.coracle.internal.bytes;
 
-import java.nio.BufferUnderflowException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Reads and validates untrusted bytes in the encoding of {@link ByteWriter}. */
@@ -18,19 +21,18 @@ public final class ByteReader {
         }
     }
 
-    /** A read that may underflow the buffer. */
-    private interface Read<T> {
-        T from(ByteBuffer buffer);
-    }
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    private final ByteBuffer in;
+    private final byte[] in;
+    private int position;
 
     public ByteReader(byte[] bytes) {
-        in = ByteBuffer.wrap(bytes);
+        in = bytes;
     }
 
     public int int8(String field) throws MalformedException {
-        return read(field, buffer -> Byte.toUnsignedInt(buffer.get()));
+        return Byte.toUnsignedInt(in[advance(field, 1)]);
     }
 
     public boolean bool(String field) throws MalformedException {
@@ -42,38 +44,33 @@ public final class ByteReader {
     }
 
     public int int32(String field) throws MalformedException {
-        return read(field, ByteBuffer::getInt);
+        return (int) INTS.get(in, advance(field, Integer.BYTES));
     }
 
     public long int64(String field) throws MalformedException {
-        return read(field, ByteBuffer::getLong);
+        return (long) LONGS.get(in, advance(field, Long.BYTES));
     }
 
     /** Reads an element count, and checks that this many elements of {@code minBytes} fit in the remaining input. */
     public int count(String field, int minBytes) throws MalformedException {
         int count = int32(field);
-        require(
-                count >= 0 && count <= in.remaining() / minBytes,
-                field,
-                count + " do not fit the " + in.remaining() + " remaining bytes");
+        if (count < 0 || count > remaining() / minBytes) {
+            throw new MalformedException(field, count + " do not fit the " + remaining() + " remaining bytes");
+        }
         return count;
     }
 
     public byte[] bytes(String field) throws MalformedException {
-        byte[] value = new byte[count(field, 1)];
-        in.get(value);
-        return value;
+        return take(count(field, 1));
     }
 
     public boolean hasMore() {
-        return in.hasRemaining();
+        return remaining() > 0;
     }
 
     /** Reads all remaining bytes. */
     public byte[] rest() {
-        byte[] value = new byte[in.remaining()];
-        in.get(value);
-        return value;
+        return take(remaining());
     }
 
     public String text(String field) throws MalformedException {
@@ -99,7 +96,9 @@ public final class ByteReader {
 
     /** Checks that nothing is left. */
     public void end(String field) throws MalformedException {
-        require(!in.hasRemaining(), field, in.remaining() + " bytes follow its end");
+        if (hasMore()) {
+            throw new MalformedException(field, remaining() + " bytes follow its end");
+        }
     }
 
     public static void require(boolean condition, String field, String rule) throws MalformedException {
@@ -108,11 +107,21 @@ public final class ByteReader {
         }
     }
 
-    private <T> T read(String field, Read<T> read) throws MalformedException {
-        try {
-            return read.from(in);
-        } catch (BufferUnderflowException e) {
+    private int remaining() {
+        return in.length - position;
+    }
+
+    private byte[] take(int length) {
+        position += length;
+        return Arrays.copyOfRange(in, position - length, position);
+    }
+
+    /** Moves past a field, and returns where it begins. */
+    private int advance(String field, int length) throws MalformedException {
+        if (length > remaining()) {
             throw new MalformedException(field, "unexpected end of input");
         }
+        position += length;
+        return position - length;
     }
 }

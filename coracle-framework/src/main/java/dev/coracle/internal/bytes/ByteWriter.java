@@ -1,11 +1,16 @@
 package dev.coracle.internal.bytes;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 
 /** Writes the framework's encodings: fixed-width big-endian numbers, and length-prefixed strings and bytes. */
 public final class ByteWriter {
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
     // Not a ByteArrayOutputStream, which takes a lock for each byte.
     private byte[] buffer = new byte[16];
     private int length;
@@ -25,7 +30,10 @@ public final class ByteWriter {
     }
 
     public ByteWriter int64(long value) {
-        return int32((int) (value >>> 32)).int32((int) value);
+        reserve(Long.BYTES);
+        LONGS.set(buffer, length, value);
+        length += Long.BYTES;
+        return this;
     }
 
     public ByteWriter bytes(byte[] value) {

@@ -1,5 +1,6 @@
 package dev.coracle.internal.member;
 
+import dev.coracle.Codec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
@@ -64,6 +65,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
 
     private final Settings<C, R, ?> settings;
     private final LogFormat format;
+    private final Codec<C> commands;
     private final NodeSlot node;
     private final Supplier<@Nullable TaskContext> context;
     private final MemberRoute route;
@@ -80,6 +82,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             QueryRunner<C, R> queries) {
         this.settings = settings;
         this.format = format;
+        this.commands = format.commandCodec(settings.commands);
         this.node = node;
         this.context = context;
         this.route = route;
@@ -124,7 +127,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
         if (!(format.decode(data) instanceof Envelope.Command command)) {
             throw new MalformedException("command", "must be an application command");
         }
-        return ApplicationCode.check(command.payload(), settings.commands, settings::checkCommand);
+        return ApplicationCode.check(command.payload(), commands, settings::checkCommand);
     }
 
     /** Checks a command of a session. Returns null if that took so long that the command has been refused meanwhile. */
@@ -145,7 +148,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
         if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
             throw new MalformedException("command", "must be a session command");
         }
-        return ApplicationCode.check(command.payload(), settings.commands, settings::checkCommand);
+        return ApplicationCode.check(command.payload(), commands, settings::checkCommand);
     }
 
     private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {

@@ -27,12 +27,15 @@ public final class PendingRequests {
     private final long maxPendingBytes;
     private final Duration timeout;
 
+    private final Consumer<RaftException.Kind> countFailedCommand;
+
     private final AtomicLong pendingBytes = new AtomicLong();
 
     public PendingRequests(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
         this.origin = origin;
         this.maxPendingBytes = maxPendingBytes;
         this.timeout = timeout;
+        countFailedCommand = origin::commandFailed;
     }
 
     public Duration timeout() {
@@ -98,7 +101,7 @@ public final class PendingRequests {
     }
 
     public <T extends @Nullable Object> Request<T> newCommand(Promise<T> promise, int commandBytes) {
-        return new Request<>(promise, REQUEST_OVERHEAD_BYTES + commandBytes, origin::commandFailed);
+        return new Request<>(promise, REQUEST_OVERHEAD_BYTES + commandBytes, countFailedCommand);
     }
 
     public RaftException exception(Failure failure) {
