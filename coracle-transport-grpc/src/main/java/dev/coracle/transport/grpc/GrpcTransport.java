@@ -85,7 +85,7 @@ public final class GrpcTransport implements Transport {
 
     private final OutgoingSnapshots outgoing;
 
-    /** Links with messages since the last flush. The loop's. */
+    /** Links with messages since the last flush. Confined to the loop. */
     private final List<PeerLink> dirty = new ArrayList<>();
 
     private boolean closed;

@@ -32,7 +32,7 @@ public final class HttpTransport implements Transport {
     private final Peers peers;
     private final HttpServer server;
 
-    /** Links with messages since the last flush. The loop's. */
+    /** Links with messages since the last flush. Confined to the loop. */
     private List<Link> dirty = new ArrayList<>();
 
     private boolean closed;

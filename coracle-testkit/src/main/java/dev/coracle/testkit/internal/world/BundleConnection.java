@@ -7,7 +7,6 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.internal.bundles.BundleReplies;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.bundles.Timers;
-import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
@@ -107,10 +106,10 @@ final class BundleConnection implements OutgoingCalls.Link {
 
     @Override
     public void send(List<CallPart> frame) {
-        CallPart bundle = frame.get(0);
+        byte[] bytes = CallPart.CODEC.encode(frame);
         requests.send(() -> {
             if (port.equals(wires.listening(address))) {
-                serve(bundle);
+                serve(bytes);
             } else {
                 breakAfter(wires.delay());
             }
@@ -125,14 +124,15 @@ final class BundleConnection implements OutgoingCalls.Link {
         open = false;
     }
 
-    private void serve(CallPart bundle) {
-        List<CallRequest> received;
+    private void serve(byte[] bytes) {
+        CallPart bundle;
         try {
-            received = Bundle.CODEC.decode(bundle.payload());
+            bundle = CallPart.CODEC.decode(bytes).get(0);
         } catch (CodecException e) {
             throw new AssertionError("a bundle cannot be decoded", e);
         }
-        wires.note(bundle.payload().length);
+        wires.note(bytes.length);
+        List<CallRequest> received = bundle.bundle();
         BundleReplies answers = new BundleReplies(
                 bundle.number(),
                 received.size(),

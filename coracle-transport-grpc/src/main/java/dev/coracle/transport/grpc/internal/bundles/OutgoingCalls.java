@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Commands and queries leave in bundles, in the order in which they were added. While {@link #WINDOW} bundles have no
  * reply at all, further ones wait and form the next bundle. The leader thus gets few large batches instead of many small ones.
+ * They leave earlier if they are half as many as those without a reply, since the leader may be delaying its batch for them.
  * Other requests never wait for the window.
  */
 public final class OutgoingCalls {
@@ -52,7 +53,8 @@ public final class OutgoingCalls {
     /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private static final int MAX_BUNDLE_BYTES = 256 << 10;
+    /** Larger bundles save no work, and would pass the steps of their way one after the other instead of side by side. */
+    private static final int MAX_BUNDLE_BYTES = 64 << 10;
 
     /** A check of deadlines visits every request, so deadlines that lie close together share one. */
     private static final long MIN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -70,9 +72,8 @@ public final class OutgoingCalls {
     /** The number of requests that have not ended. */
     private final AtomicInteger size = new AtomicInteger();
 
-    // Guarded by this. Invariant: a request that has not ended is in one of the queues or in a frame of "sent", and a
-    // check
-    // of deadlines is scheduled.
+    // Guarded by this. Invariant: a request that has not ended is in one of the queues or in a frame of "sent", and
+    // a check of deadlines is scheduled.
     private final CallQueue plain = new CallQueue();
     private final CallQueue bundled = new CallQueue();
 
@@ -81,6 +82,9 @@ public final class OutgoingCalls {
 
     /** The bundles without any reply, oldest first. */
     private final ArrayDeque<SentCalls> window = new ArrayDeque<>();
+
+    /** The number of requests in the bundles of the window. */
+    private int requestsInWindow;
 
     /** 0 unless the node accepts bundles. */
     private int maxBundleBytes;
@@ -215,10 +219,11 @@ public final class OutgoingCalls {
             lastNumber += Bundle.MAX_REQUESTS;
             frame = new SentCalls(lastNumber, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
             sent.put(frame.firstNumber, frame);
-            if (isBundle) {
-                window.add(frame);
-            }
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
+            if (isBundle && !requests.isEmpty()) {
+                window.add(frame);
+                requestsInWindow += frame.size;
+            }
         }
         if (!requests.isEmpty()) {
             link.send(isBundle ? List.of(CallPart.bundle(frame.firstNumber, requests)) : parts(frame, requests));
@@ -249,7 +254,7 @@ public final class OutgoingCalls {
 
     /** If the window is closed, sees to it that sending resumes when its oldest bundle is overdue. */
     private boolean isWindowOpen(long nowNanos) {
-        while (window.size() >= WINDOW) {
+        while (window.size() >= WINDOW && 2 * bundled.size() < requestsInWindow) {
             long leftNanos = window.element().sentNanos + OVERDUE_NANOS - nowNanos;
             if (leftNanos > 0) {
                 if (!awaitsOverdue) {
@@ -258,9 +263,15 @@ public final class OutgoingCalls {
                 }
                 return false;
             }
-            window.remove();
+            leaveWindow(window.element());
         }
         return true;
+    }
+
+    private void leaveWindow(@Nullable SentCalls frame) {
+        if (frame != null && window.remove(frame)) {
+            requestsInWindow -= frame.size;
+        }
     }
 
     private void onOverdue() {
@@ -272,7 +283,7 @@ public final class OutgoingCalls {
 
     private synchronized void forget(SentCalls frame) {
         sent.remove(frame.firstNumber);
-        window.remove(frame);
+        leaveWindow(frame);
     }
 
     // ---- replies
@@ -311,7 +322,7 @@ public final class OutgoingCalls {
             }
             // The window opens only now, so that the callers who were just answered can share the next bundle.
             synchronized (this) {
-                answered.forEach(window::remove);
+                answered.forEach(this::leaveWindow);
             }
         };
     }

@@ -15,6 +15,9 @@ final class SentCalls {
 
     final long sentNanos;
 
+    /** The number of requests that were sent. Set by {@link #fill}. */
+    int size;
+
     /** A request that has ended clears its place without a lock, so others may still see it there. */
     private final @Nullable Call[] calls;
 
@@ -50,7 +53,8 @@ final class SentCalls {
                 calls[position] = null;
             }
         }
-        release(calls.length - requests.size() + 1);
+        size = requests.size();
+        release(calls.length - size + 1);
         return requests;
     }
 

@@ -2,10 +2,10 @@ package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +17,10 @@ public final class CallBatcher {
     private final Executor executor;
     private final BooleanSupplier isReady;
     private final Consumer<List<CallPart>> frames;
-    private final Queue<CallPart> queue = new ConcurrentLinkedQueue<>();
+
+    /** Guarded by itself. */
+    private final Queue<CallPart> queue = new ArrayDeque<>();
+
     private final AtomicLong queuedBytes = new AtomicLong();
     private final FrameFiller filler = new FrameFiller();
     private final Burst.Flush flush = this::flush;
@@ -51,7 +54,9 @@ public final class CallBatcher {
         for (CallPart part : parts) {
             bytes += part.maxBytes();
         }
-        queue.addAll(parts);
+        synchronized (queue) {
+            queue.addAll(parts);
+        }
         // A full frame gains nothing by waiting, and its replies count against the port's memory.
         if (queuedBytes.addAndGet(bytes) < CallPart.FRAME_BYTES && Burst.defer(flush)) {
             return;
@@ -75,19 +80,21 @@ public final class CallBatcher {
 
     /** Whether the queue is empty. */
     boolean isEmpty() {
-        return queue.isEmpty();
+        synchronized (queue) {
+            return queue.isEmpty();
+        }
     }
 
     /** Schedules the sending of queued parts if the connection is writable. */
     void resume() {
-        if (!sending.get() && !queue.isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
+        if (!sending.get() && !isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
             executor.execute(this::drain);
         }
     }
 
     private void drain() {
         filler.await(queuedBytes::get, CallPart.FRAME_BYTES);
-        while (!queue.isEmpty() && isReady.getAsBoolean()) {
+        while (!isEmpty() && isReady.getAsBoolean()) {
             sendFrame();
         }
         finishSending();
@@ -102,12 +109,14 @@ public final class CallBatcher {
     private void sendFrame() {
         List<CallPart> frame = new ArrayList<>();
         long bytes = 0;
-        for (CallPart next = queue.peek();
-                next != null && (frame.isEmpty() || bytes + next.maxBytes() <= CallPart.FRAME_BYTES);
-                next = queue.peek()) {
-            frame.add(next);
-            bytes += next.maxBytes();
-            queue.remove();
+        synchronized (queue) {
+            for (CallPart next = queue.peek();
+                    next != null && (frame.isEmpty() || bytes + next.maxBytes() <= CallPart.FRAME_BYTES);
+                    next = queue.peek()) {
+                frame.add(next);
+                bytes += next.maxBytes();
+                queue.remove();
+            }
         }
         if (!frame.isEmpty()) {
             queuedBytes.addAndGet(-bytes);

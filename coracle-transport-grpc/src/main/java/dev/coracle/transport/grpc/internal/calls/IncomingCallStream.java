@@ -9,7 +9,6 @@ import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.support.Watchdog;
-import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Payload;
@@ -93,7 +92,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
                 greet(parts);
             } else if (parts.size() == 1 && parts.get(0).isBundle()) {
                 long firstNumber = parts.get(0).number();
-                List<CallRequest> bundle = Bundle.CODEC.decode(parts.get(0).payload());
+                List<CallRequest> bundle = parts.get(0).bundle();
                 dispatch(bundle.size(), () -> dispatchBundle(firstNumber, bundle));
             } else {
                 dispatch(parts.size(), () -> dispatchParts(parts));
@@ -126,7 +125,9 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         Connection connection = AcceptedConnection.describe(call.getAttributes());
         AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
         for (CallPart request : requests) {
-            dispatcher.handle(request.payload(), connection, caller, service, new PartOutcome(request.number(), null));
+            byte[] payload = request.payload();
+            dispatcher.handle(
+                    payload, connection, caller, service, new PartOutcome(request.number(), payload.length, null));
         }
     }
 
@@ -143,8 +144,8 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
                 checked = request;
                 handler = service.handlerFor(request, connection);
             }
-            dispatcher.handle(
-                    request.payload().array(), connection, caller, handler, new PartOutcome(number++, bundle));
+            byte[] payload = request.payload().array();
+            dispatcher.handle(payload, connection, caller, handler, new PartOutcome(number++, payload.length, bundle));
         }
     }
 
@@ -166,15 +167,18 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     /** Turns a request's outcome into a part of a frame. */
     private final class PartOutcome implements RequestDispatcher.Outcome {
         private final long number;
+        private final int requestBytes;
         private final @Nullable BundleReplies bundle;
 
-        PartOutcome(long number, @Nullable BundleReplies bundle) {
+        PartOutcome(long number, int requestBytes, @Nullable BundleReplies bundle) {
             this.number = number;
+            this.requestBytes = requestBytes;
             this.bundle = bundle;
         }
 
         @Override
         public void ended(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+            dispatcher.release(requestBytes);
             boolean last = pending.decrementAndGet() == 0;
             CallPart reply =
                     CallPart.reply(number, status, refused, response == null ? null : response.toByteArray(), release);

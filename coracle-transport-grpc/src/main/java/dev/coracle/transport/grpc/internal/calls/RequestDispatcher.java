@@ -119,7 +119,7 @@ public final class RequestDispatcher {
         return unary(limited(handler), executor, true);
     }
 
-    /** Handles a request that arrived in a frame. */
+    /** Handles a request that arrived in a frame. When it ends, its outcome must call {@link #release}. */
     void handle(
             byte[] bytes,
             Connection connection,
@@ -129,24 +129,20 @@ public final class RequestDispatcher {
         int pending = calls.incrementAndGet();
         int size = bytes.length;
         boolean fits = budget.add(size, size);
-        IncomingRequest request = newRequest(limited(handler), connection, caller, pending, new Outcome() {
-            @Override
-            public void ended(Status status, @Nullable Payload response, boolean refused, Runnable release) {
-                calls.decrementAndGet();
-                budget.release(size);
-                outcome.ended(status, response, refused, release);
-            }
-
-            @Override
-            public void waits() {
-                outcome.waits();
-            }
-        });
-        if (fits && pending <= maxCallsWithReserve) {
-            request.handle(bytes);
-        } else {
+        IncomingRequest request = newRequest(handler, connection, caller, pending, outcome);
+        if (!fits || pending > maxCallsWithReserve) {
             request.refused(fits ? tooMany : TOO_MANY_BYTES);
+        } else if (size > maxRequestBytes) {
+            request.refused(tooLarge(size));
+        } else {
+            request.handle(bytes);
         }
+    }
+
+    /** Stops counting a request of this size that was passed to {@link #handle}. */
+    void release(int size) {
+        calls.decrementAndGet();
+        budget.release(size);
     }
 
     private IncomingRequest newRequest(
@@ -158,12 +154,16 @@ public final class RequestDispatcher {
     private Handler limited(Handler handler) {
         return (request, connection, reply) -> {
             if (request.length > maxRequestBytes) {
-                reply.refused(Status.RESOURCE_EXHAUSTED.withDescription(
-                        "the request of " + request.length + " bytes is more than the limit of " + maxRequestBytes));
+                reply.refused(tooLarge(request.length));
             } else {
                 handler.handle(request, connection, reply);
             }
         };
+    }
+
+    private Status tooLarge(int size) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(
+                "the request of " + size + " bytes is more than the limit of " + maxRequestBytes);
     }
 
     /** Wraps a handler as a gRPC method to which only the port's message size limit applies. */

@@ -20,10 +20,18 @@ import org.jspecify.annotations.Nullable;
  * @param code the gRPC status code of a reply, or {@link #WAITING}; in a request 0 or {@link #BUNDLE}
  * @param refused whether the node refused the request without executing it
  * @param text the description of a failure
- * @param payload a {@link CallRequest}, a {@link Bundle}, or the bytes of the reply
+ * @param payload a {@link CallRequest}, or the bytes of the reply
+ * @param bundle the requests of a {@link Bundle}, which takes the place of the payload on the wire
  * @param release run when the part has been written to the socket or discarded; not on the wire
  */
-public record CallPart(long number, int code, boolean refused, String text, byte[] payload, Runnable release) {
+public record CallPart(
+        long number,
+        int code,
+        boolean refused,
+        String text,
+        byte[] payload,
+        List<CallRequest> bundle,
+        Runnable release) {
     /** The size limit of a frame with more than one part. */
     public static final int FRAME_BYTES = 48 << 10;
 
@@ -45,12 +53,14 @@ public record CallPart(long number, int code, boolean refused, String text, byte
     /** The most bytes that one {@code char} needs in UTF-8. */
     private static final int MAX_CHARACTER_BYTES = 3;
 
+    private static final byte[] NO_BYTES = {};
+
     public static CallPart request(long number, byte[] payload) {
-        return new CallPart(number, 0, false, "", payload, NO_RELEASE);
+        return new CallPart(number, 0, false, "", payload, List.of(), NO_RELEASE);
     }
 
     public static CallPart bundle(long number, List<CallRequest> requests) {
-        return new CallPart(number, BUNDLE, false, "", Bundle.CODEC.encode(requests), NO_RELEASE);
+        return new CallPart(number, BUNDLE, false, "", NO_BYTES, requests, NO_RELEASE);
     }
 
     /** The first part of a side that understands bundles. */
@@ -59,7 +69,7 @@ public record CallPart(long number, int code, boolean refused, String text, byte
     }
 
     public static CallPart waiting(long number) {
-        return new CallPart(number, WAITING, false, "", new byte[0], NO_RELEASE);
+        return new CallPart(number, WAITING, false, "", NO_BYTES, List.of(), NO_RELEASE);
     }
 
     public static CallPart reply(long number, Status status, boolean refused, byte @Nullable [] payload) {
@@ -70,10 +80,16 @@ public record CallPart(long number, int code, boolean refused, String text, byte
             long number, Status status, boolean refused, byte @Nullable [] payload, Runnable release) {
         String text = status.getDescription() == null ? "" : status.getDescription();
         return new CallPart(
-                number, status.getCode().value(), refused, text, payload == null ? new byte[0] : payload, release);
+                number,
+                status.getCode().value(),
+                refused,
+                text,
+                payload == null ? NO_BYTES : payload,
+                List.of(),
+                release);
     }
 
-    /** An upper bound for the encoded size. */
+    /** An upper bound for the encoded size of a part that is no bundle. */
     public long maxBytes() {
         return OVERHEAD_BYTES + payload.length + (long) MAX_CHARACTER_BYTES * text.length();
     }
@@ -99,6 +115,9 @@ public record CallPart(long number, int code, boolean refused, String text, byte
             out.bool(3, part.refused);
             out.string(4, part.text);
             out.bytes(5, part.payload);
+            if (!part.bundle.isEmpty()) {
+                out.message(5, Bundle.CODEC, part.bundle);
+            }
         }
 
         @Override
@@ -107,18 +126,27 @@ public record CallPart(long number, int code, boolean refused, String text, byte
             long code = 0;
             boolean refused = false;
             String text = "";
-            byte[] payload = {};
+            byte[] payload = NO_BYTES;
+            List<CallRequest> bundle = List.of();
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
                     case 1 -> part = in.uint64("CallPart.number");
                     case 2 -> code = in.counter("CallPart.code");
                     case 3 -> refused = in.bool("CallPart.refused");
                     case 4 -> text = in.string("CallPart.text");
-                    case 5 -> payload = in.bytes("CallPart.payload");
+                    case 5 -> {
+                        // As the code of a reply this means CANCELLED, which has no payload.
+                        if (code == BUNDLE) {
+                            bundle = in.message(Bundle.CODEC, "CallPart.payload");
+                        } else {
+                            payload = in.bytes("CallPart.payload");
+                        }
+                    }
                     default -> in.skip();
                 }
             }
-            return new CallPart(part, (int) Math.min(code, Integer.MAX_VALUE), refused, text, payload, NO_RELEASE);
+            return new CallPart(
+                    part, (int) Math.min(code, Integer.MAX_VALUE), refused, text, payload, bundle, NO_RELEASE);
         }
     };
 

@@ -73,9 +73,8 @@ class OutgoingCallsTest {
         for (CallPart part : frame) {
             bundles += part.isBundle() ? 1 : 0;
             long number = part.number();
-            for (CallRequest request : part.isBundle()
-                    ? Bundle.CODEC.decode(part.payload())
-                    : List.of(CallRequest.CODEC.decode(part.payload()))) {
+            for (CallRequest request :
+                    part.isBundle() ? part.bundle() : List.of(CallRequest.CODEC.decode(part.payload()))) {
                 kinds.add(request.kind());
                 assertThat(numbers.put(request.kind(), number++))
                         .as("sent once")
@@ -105,10 +104,22 @@ class OutgoingCallsTest {
         receive(CallPart.reply(numbers.get(kind), Status.OK, false, new byte[kind]));
     }
 
+    /** Sends a request in a bundle with four others. */
+    private CompletableFuture<byte[]> sendFive(int kind) {
+        ready = false;
+        CompletableFuture<byte[]> first = send(kind);
+        var unused = List.of(send(10 * kind + 1), send(10 * kind + 2), send(10 * kind + 3), send(10 * kind + 4));
+        ready = true;
+        calls.resume();
+        timers.pass(0);
+        return first;
+    }
+
+    /** Fills the window with two bundles of five, and returns the first request of each. */
     private List<CompletableFuture<byte[]>> closeWindow() {
         calls.allowBundles(CallPart.FRAME_BYTES);
-        List<CompletableFuture<byte[]>> sent = List.of(send(1), send(2));
-        assertThat(frames).containsExactly(List.of(1), List.of(2));
+        List<CompletableFuture<byte[]>> sent = List.of(sendFive(1), sendFive(2));
+        assertThat(frames).containsExactly(List.of(1, 11, 12, 13, 14), List.of(2, 21, 22, 23, 24));
         frames.clear();
         return sent;
     }
@@ -132,6 +143,15 @@ class OutgoingCallsTest {
         assertThat(frames).isEmpty();
         answer(1);
         assertThat(frames).containsExactly(List.of(3, 4, 5));
+    }
+
+    @Test
+    void halfAsManyRequestsAsAreUnansweredDoNotWait() {
+        closeWindow();
+        var unused = List.of(send(3), send(4), send(5), send(6));
+        assertThat(frames).isEmpty();
+        unused = List.of(send(7), send(8));
+        assertThat(frames).containsExactly(List.of(3, 4, 5, 6, 7));
     }
 
     @Test
