@@ -17,7 +17,8 @@
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
+    <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency>
       <groupId>io.aeron</groupId>

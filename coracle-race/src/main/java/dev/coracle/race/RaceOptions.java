@@ -68,8 +68,9 @@ final class RaceOptions {
             names = "--callers",
             paramLabel = "PLACE",
             split = ",",
-            description = "Where the callers are: leader, follower, all (members, in turn) or client; each of several is measured for itself;"
-                    + " default leader, and client too if aeron takes part; with --failover client.")
+            description =
+                    "Where the callers are: leader, follower, all (members, in turn) or client; each of several is measured for itself;"
+                            + " default leader, and client too if aeron takes part; with --failover client.")
     private @Nullable List<Callers> callers;
 
     @Option(

@@ -5,10 +5,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 
-/** Three durable servers of a {@link Service}, each in a process of its own, and their clients in this process. */
+/** Three durable servers of a {@link Service} or of etcd, each in a process of its own, and their clients in this process. */
 final class Servers implements AutoCloseable {
     static final String HEAP = "-Xmx512m";
 
@@ -22,16 +23,30 @@ final class Servers implements AutoCloseable {
 
     /** Starts the processes. */
     Servers(Trials trials, Service service) throws IOException, TrialException {
+        this(
+                trials,
+                (place, node) -> Program.of(Contestant.CORACLE)
+                        .command(
+                                List.of(HEAP, "-XX:+ExitOnOutOfMemoryError"),
+                                Service.class,
+                                List.of(service.name(), String.valueOf(node)),
+                                place));
+    }
+
+    /** @param commands gives the command that starts the server with a number */
+    Servers(Trials trials, BiFunction<Site, Integer, List<String>> commands) throws IOException, TrialException {
         this.trials = trials;
         site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
         for (int node = 0; node < Node.COUNT; node++) {
-            processes.add(trials.start(Program.of(Contestant.CORACLE)
-                    .command(
-                            List.of(HEAP, "-XX:+ExitOnOutOfMemoryError"),
-                            Service.class,
-                            List.of(service.name(), String.valueOf(node)),
-                            site)));
+            processes.add(trials.start(commands.apply(site, node)));
         }
+    }
+
+    /** A new connection to the leader's port for etcd's API. */
+    EtcdApi etcdApi() throws InterruptedException, TrialException {
+        EtcdApi api = new EtcdApi(site);
+        disconnections.add(api::close);
+        return api;
     }
 
     /** A new connection to Coracle's members, which has been answered. */

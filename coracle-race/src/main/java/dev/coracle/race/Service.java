@@ -1,6 +1,7 @@
 package dev.coracle.race;
 
 import dev.coracle.StartException;
+import dev.coracle.etcd.EtcdServer;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.Store;
 import java.io.IOException;
@@ -12,6 +13,8 @@ import java.util.concurrent.BlockingQueue;
 enum Service {
     /** Coracle's store with its defaults. */
     CORACLE,
+    /** Coracle's store, which also serves etcd's API. */
+    CORACLE_AS_ETCD,
     /** ZooKeeper, with Curator's locks. */
     CURATOR;
 
@@ -30,6 +33,9 @@ enum Service {
                 new Place(number, site, Files.createDirectory(site.folder().resolve("node-" + number)));
         switch (valueOf(arguments[0])) {
             case CORACLE -> Store.start(member -> CoracleNode.configure(member, place));
+            case CORACLE_AS_ETCD ->
+                EtcdServer.builder(EtcdApi.clientUrl(site, number))
+                        .start(Store.start(member -> CoracleNode.configure(member, place)));
             case CURATOR -> ZooKeepers.start(place);
         }
         while (true) {

@@ -3,7 +3,9 @@ package dev.coracle.race;
 import static dev.coracle.race.Report.format;
 
 import dev.coracle.store.Store;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +79,53 @@ final class StoreRace {
             table.add(List.of("ratio"), List.of(text("%.2f", Spread.of(ratios))));
             return table;
         }
+    }
+
+    /** The same client asks both clusters, which take turns. */
+    MarkdownTable etcd(String program) throws IOException, InterruptedException, TrialException {
+        String version = versionOfEtcd(program);
+        try (Servers members = new Servers(trials, Service.CORACLE_AS_ETCD);
+                Servers etcds = new Servers(trials, (site, node) -> EtcdApi.command(program, site, node))) {
+            EtcdApi coracle = members.etcdApi();
+            EtcdApi etcd = etcds.etcdApi();
+            MarkdownTable table = new MarkdownTable(
+                    List.of(format("requests a second, for %,d keys", EtcdApi.KEYS)),
+                    List.of("Coracle", version, "ratio"));
+            // etcd has no code to compile, and only needs its keys.
+            new Meter(coracle::put).measure(MANY, warmUp.toMillis() * 2 / 3);
+            new Meter(coracle::get).measure(MANY, warmUp.toMillis() / 3);
+            new Meter(etcd::put).measure(MANY, turn.toMillis());
+            for (Load load : List.of(MANY, Load.inFlight(1_024))) {
+                table.add(List.of("puts, " + load.text()), compare(coracle::put, etcd::put, load));
+                table.add(List.of("gets, " + load.text()), compare(coracle::get, etcd::get, load));
+            }
+            return table;
+        }
+    }
+
+    private static String versionOfEtcd(String program) throws TrialException {
+        try (BufferedReader lines = new ProcessBuilder(program, "--version")
+                .redirectErrorStream(true)
+                .start()
+                .inputReader(StandardCharsets.UTF_8)) {
+            return String.valueOf(lines.readLine()).replace(" Version:", "");
+        } catch (IOException e) {
+            throw new TrialException(
+                    "--etcd: " + program + " must be etcd's server; install it or name its file: " + e.getMessage());
+        }
+    }
+
+    private List<String> compare(Supplier<CompletableFuture<?>> ours, Supplier<CompletableFuture<?>> theirs, Load load)
+            throws InterruptedException, TrialException {
+        double[] own = new double[turns];
+        double[] other = new double[turns];
+        double[] ratios = new double[turns];
+        for (int i = 0; i < turns; i++) {
+            own[i] = measure(ours, load, turn).perSecond();
+            other[i] = measure(theirs, load, turn).perSecond();
+            ratios[i] = own[i] / other[i];
+        }
+        return List.of(text("%,.0f", Spread.of(own)), text("%,.0f", Spread.of(other)), text("%.2f", Spread.of(ratios)));
     }
 
     /** The short queue is measured last, so that code that is compiled late does not flatter the long one. */

@@ -26,7 +26,8 @@ final class StoreRaceCommand implements Callable<Integer> {
         PUTS,
         HANDOVERS,
         QUEUE,
-        SCALE
+        SCALE,
+        ETCD
     }
 
     @Spec
@@ -37,8 +38,14 @@ final class StoreRaceCommand implements Callable<Integer> {
             description = "puts: with 64 in flight. handovers: of one lock among 8, beside Curator on ZooKeeper. queue:"
                     + " the processor time of a handover with 10 and with 10,000 waiters. scale:"
                     + " the time of a request with 100,000 keys, 10,000 held locks and 1,000 watches, and with a tenth"
-                    + " of each. Default: all.")
-    private List<Part> parts = List.of(Part.values());
+                    + " of each. etcd: puts and gets through etcd's API, beside etcd. Default: all but etcd.")
+    private List<Part> parts = List.of(Part.PUTS, Part.HANDOVERS, Part.QUEUE, Part.SCALE);
+
+    @Option(
+            names = "--etcd",
+            paramLabel = "PROGRAM",
+            description = "The server for the part etcd; default: etcd on the PATH.")
+    private String etcd = "etcd";
 
     @Option(
             names = "--turns",
@@ -96,6 +103,7 @@ final class StoreRaceCommand implements Callable<Integer> {
                     case HANDOVERS -> race.handovers();
                     case QUEUE -> race.queue();
                     case SCALE -> race.scale();
+                    case ETCD -> race.etcd(etcd);
                 };
                 table.print(out);
                 out.println();
