@@ -20,7 +20,7 @@ public interface Admission {
 
     /**
      * Whether the port belongs to a process that is no member yet. Its id and its cluster's id then mean nothing, and the log
-     * and refusals leave them out. By default false.
+     * and refused handshakes leave them out. By default false.
      */
     default boolean isWaiting() {
         return false;

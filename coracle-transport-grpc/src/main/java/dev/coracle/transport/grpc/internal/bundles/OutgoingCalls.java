@@ -220,7 +220,8 @@ public final class OutgoingCalls {
             frame = new SentCalls(lastNumber, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
-            if (isBundle && !requests.isEmpty()) {
+            // The frame is forgotten already if all its requests have ended meanwhile.
+            if (isBundle && sent.containsKey(frame.firstNumber)) {
                 window.add(frame);
                 requestsInWindow += frame.size;
             }

@@ -166,7 +166,13 @@ public record CallPart(
                 if (number == 1 && parts.size() == MAX_PARTS) {
                     throw new CodecException("CallParts.part", 0, "more than " + MAX_PARTS + " in one frame");
                 } else if (number == 1) {
-                    parts.add(in.message(PART, "CallParts.part"));
+                    CallPart part = in.message(PART, "CallParts.part");
+                    // Many bundles of empty requests would take ten times the memory of their frame.
+                    if (!parts.isEmpty()
+                            && !(part.bundle.isEmpty() && parts.get(0).bundle.isEmpty())) {
+                        throw in.malformed("CallParts.part", "a bundle must be alone in its frame");
+                    }
+                    parts.add(part);
                 } else {
                     in.skip();
                 }

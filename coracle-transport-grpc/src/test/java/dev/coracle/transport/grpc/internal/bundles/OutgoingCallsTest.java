@@ -295,4 +295,14 @@ class OutgoingCallsTest {
         byte[] bytes = Bundle.CODEC.encode(Collections.nCopies(1025, new CallRequest(7, 2, 5, Bytes.EMPTY)));
         assertThatThrownBy(() -> Bundle.CODEC.decode(bytes)).hasMessageContaining("more than 1024 in one bundle");
     }
+
+    @Test
+    void aBundleIsAloneInItsFrame() {
+        CallPart bundle = CallPart.bundle(1024, List.of(new CallRequest(7, 2, 5, Bytes.EMPTY)));
+        CallPart plain = CallPart.request(1, new byte[1]);
+        for (List<CallPart> frame : List.of(List.of(bundle, bundle), List.of(bundle, plain), List.of(plain, bundle))) {
+            assertThatThrownBy(() -> CallPart.CODEC.decode(CallPart.CODEC.encode(frame)))
+                    .hasMessageContaining("a bundle must be alone in its frame");
+        }
+    }
 }
