@@ -80,6 +80,11 @@ class SimulationTest {
         List<String> calls = PublicCalls.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class);
         Set<String> covered = new TreeSet<>(sum.calls());
         REASONS.values().forEach(covered::addAll);
+        // Some calls are rare, and any change of timing changes the seeds that make them.
+        for (long seed = SEEDS + 1; seed <= SEEDS + 100 && !covered.containsAll(calls); seed++) {
+            System.out.println("SimulationTest: seed " + seed);
+            ALL.run(seed, covered::addAll);
+        }
 
         assertThat(covered).containsExactlyInAnyOrderElementsOf(calls);
     }

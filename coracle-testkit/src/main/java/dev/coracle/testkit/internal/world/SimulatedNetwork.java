@@ -630,7 +630,13 @@ public final class SimulatedNetwork {
             }
             if (refusedBy.put(to, verdict.code()) != verdict.code()) {
                 Verdict refusal = verdict;
-                process.after(delay(), () -> binding.listener().refused(to, refusal.code(), refusal.text()));
+                process.after(delay(), () -> {
+                    // On a real link, a refusal ends its connection, and only the next one can be accepted.
+                    if (refusedBy.get(to) == refusal.code()) {
+                        connected.remove(to, true);
+                        binding.listener().refused(to, refusal.code(), refusal.text());
+                    }
+                });
             }
             lose(to);
             return false;
