@@ -74,9 +74,9 @@ public final class SnapshotCleanup {
      */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
         if (log.recoveredState().isEmpty()) {
-            // The log has no hard state, so this node looks new. But a new node has no snapshots: none is sent to it
-            // before it has stored a hard state. If a snapshot exists anyway, the log was lost, and the snapshot may be
-            // the only remaining copy of the data. Delete nothing.
+            // The log has no hard state, so this node looks new. If it has a snapshot, the log may have been lost, and
+            // the snapshot may be the only remaining copy of the data. Delete nothing. This also keeps the file of a
+            // joiner that ended after it had received a snapshot, but before it had stored its first hard state.
             return;
         }
         for (EntryId id : store.list(group)) {
