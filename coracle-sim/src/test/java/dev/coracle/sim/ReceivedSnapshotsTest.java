@@ -18,6 +18,7 @@ import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import dev.coracle.raft.RaftLogger;
+import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayList;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Node 1 follows node 2 in term 5. The tests play its transport, and give its agents their turns. */
 class ReceivedSnapshotsTest {
@@ -32,14 +35,17 @@ class ReceivedSnapshotsTest {
     private static final ConfState MEMBERS = ConfState.ofVoters(1L, 2L, 3L);
 
     private final MemorySnapshotStore snapshots = new MemorySnapshotStore();
-    private final MemoryLogStore log = new MemoryLogStore(snapshots, 1L << 30);
+    private MemoryLogStore log = new MemoryLogStore(snapshots, 1L << 30);
     private final List<Message> sent = new ArrayList<>();
     private RaftNode node;
 
     @BeforeEach
     void start() {
-        NodeConfig config = NodeConfig.builder()
-                .id(1)
+        start(NodeConfig.builder());
+    }
+
+    private void start(NodeConfig.Builder builder) {
+        NodeConfig config = builder.id(1)
                 .initialConfiguration(MEMBERS)
                 .clock(() -> 0)
                 .logger(RaftLogger.NONE)
@@ -106,6 +112,19 @@ class ReceivedSnapshotsTest {
         run();
 
         start();
+
+        assertThat(stored()).containsExactly(10L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {RawNode.NONE, 2})
+    void aStartWithALostLogDeletesNothing(long firstLeader) throws Exception {
+        receive(2, TERM, 10);
+        run();
+        node.close();
+        log = new MemoryLogStore(snapshots, 1L << 30);
+
+        start(NodeConfig.builder().firstLeader(firstLeader));
 
         assertThat(stored()).containsExactly(10L);
     }

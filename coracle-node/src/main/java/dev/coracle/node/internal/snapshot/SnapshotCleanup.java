@@ -73,10 +73,10 @@ public final class SnapshotCleanup {
      * before anything else uses the store.
      */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
-        if (log.recoveredState().isEmpty()) {
+        if (log.wasEmpty()) {
             // The log has no hard state, so this node looks new. If it has a snapshot, the log may have been lost, and
-            // the snapshot may be the only remaining copy of the data. Delete nothing. This also keeps the file of a
-            // joiner that ended after it had received a snapshot, but before it had stored its first hard state.
+            // the snapshot may be the only remaining copy of the data. Delete nothing. Only the node's owner can
+            // know that it is really new, and delete a snapshot that arrived before the first hard state was stored.
             return;
         }
         for (EntryId id : store.list(group)) {

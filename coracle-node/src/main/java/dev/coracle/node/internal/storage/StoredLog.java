@@ -56,6 +56,7 @@ public final class StoredLog implements Storage {
 
     private final HardState recoveredState;
     private final long storedCommit;
+    private final boolean wasEmpty;
 
     /**
      * The index of the snapshot from which the node started. Entries up to this index may be damaged, because the log
@@ -99,6 +100,7 @@ public final class StoredLog implements Storage {
         this.storedCommit = recovered.hardState().commit();
         this.snapshot = recovered.snapshot();
         this.recoveredIndex = snapshot.index();
+        this.wasEmpty = recovered.hardState().isEmpty() && recoveredIndex == 0;
         this.terms = TermIndex.of(recovered.terms(), recovered.lastIndex());
         this.tail = emptyTailAfter(terms.lastIndex());
     }
@@ -122,6 +124,14 @@ public final class StoredLog implements Storage {
      */
     public long storedCommit() {
         return storedCommit;
+    }
+
+    /**
+     * Tells whether the log recorded neither a hard state nor a snapshot at startup. {@link #recoveredState} does not
+     * show this, because it may hold a vote for the configured first leader.
+     */
+    public boolean wasEmpty() {
+        return wasEmpty;
     }
 
     public SnapshotMetadata snapshotMetadata() {
