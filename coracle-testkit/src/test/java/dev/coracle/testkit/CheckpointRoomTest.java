@@ -3,12 +3,18 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.application.DiskMachines;
 import dev.coracle.testkit.internal.application.RegisterMachine;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.world.SnapshotReception;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.WalLogStore;
+import dev.coracle.wal.WalOptions;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -80,6 +86,93 @@ class CheckpointRoomTest {
 
             until(cluster, () -> machines.counts().installed() > 0);
         }
+    }
+
+    @Test
+    void aJoinerWithAnEmptyLogDeletesTheCheckpointThatItReceived() throws Exception {
+        try (SimulatedCluster<String, String> cluster = newCluster(1)) {
+            int joiner = killJoinerWithCheckpoint(cluster);
+            SimDisk disk = cluster.internals().processes().host(joiner).disk();
+
+            startAloneWithEmptyLog(disk);
+
+            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).isEmpty();
+            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).isEmpty();
+        }
+    }
+
+    @Test
+    void aJoinerWithAnEmptyLogKeepsACheckpointThatWasThereBeforeIt() throws Exception {
+        try (SimulatedCluster<String, String> cluster = newCluster(1)) {
+            int joiner = killJoinerWithCheckpoint(cluster);
+            SimDisk disk = cluster.internals().processes().host(joiner).disk();
+            removeLog(disk);
+            disk.remove(MemberFiles.DIRECTORY.resolve("cluster"));
+            cluster.startJoining(joiner, List.of(0, 1, 2));
+            until(cluster, () -> disk.durableNames(MemberFiles.DIRECTORY).contains("wal.synced"));
+            cluster.isolate(joiner);
+            cluster.run(Duration.ofSeconds(1));
+            cluster.kill(joiner);
+
+            startAloneWithEmptyLog(disk);
+
+            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).hasSize(1);
+        }
+    }
+
+    @Test
+    void aMemberThatHasLostItsLogKeepsItsCheckpoint() throws Exception {
+        try (SimulatedCluster<String, String> cluster = newCluster(1)) {
+            int joiner = killJoinerWithCheckpoint(cluster);
+            SimDisk disk = cluster.internals().processes().host(joiner).disk();
+            cluster.startJoining(joiner, List.of(0, 1, 2));
+            until(cluster, () -> cluster.member(joiner) != null);
+            cluster.kill(joiner);
+
+            startAloneWithEmptyLog(disk);
+
+            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).hasSize(1);
+        }
+    }
+
+    /** Starts a cluster and a joiner, which is killed before it records the leader's checkpoint. Returns its host. */
+    private static int killJoinerWithCheckpoint(SimulatedCluster<String, String> cluster) {
+        start(cluster);
+        write(cluster, 20);
+        cluster.member(cluster.leader()).snapshot().join();
+        int joiner = cluster.addHost();
+        var processes = cluster.internals().processes();
+        processes.host(joiner).reception().killAtNextStored(() -> processes.kill(joiner));
+        cluster.startJoining(joiner, List.of(0, 1, 2));
+        until(cluster, () -> !cluster.isUp(joiner));
+        assertThat(processes.host(joiner).disk().durableNames(MemberFiles.SNAPSHOTS))
+                .hasSize(1);
+        return joiner;
+    }
+
+    /** Uses a simulation of its own, because the first one would report that the node has forgotten its term. */
+    private static void startAloneWithEmptyLog(SimDisk disk) throws StorageException {
+        removeLog(disk);
+        Disk files = disk.process();
+        FileSnapshotStore snapshots = FileSnapshotStore.open(files, MemberFiles.SNAPSHOTS, 0);
+        WalLogStore.open(files, MemberFiles.LOG, snapshots, WalOptions.DEFAULTS.withSegmentBytes(65_536))
+                .close();
+        try (SimulatedCluster<String, String> alone = newCluster(1)) {
+            alone.internals().setDiskMachines(new DiskMachines(alone.internals().processes(), new SplittableRandom(1)));
+            IntStream.range(0, 4).forEach(host -> alone.addHost());
+            alone.internals().processes().host(3).replaceDisk(disk);
+            alone.startJoining(3, List.of(0, 1, 2));
+            alone.run(Duration.ofSeconds(1));
+            assertThat(alone.startFailure(3)).isNull();
+            alone.kill(3);
+        }
+    }
+
+    private static void removeLog(SimDisk disk) {
+        disk.remove(MemberFiles.LOG);
+        disk.remove(MemberFiles.DIRECTORY.resolve("wal.synced"));
     }
 
     private static SimulatedCluster<String, String> newCluster(int seed) {

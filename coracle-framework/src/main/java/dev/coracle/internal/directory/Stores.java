@@ -14,6 +14,7 @@ import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
@@ -100,6 +101,13 @@ public record Stores(
             snapshots.deleteTemporaries();
             return log;
         };
+    }
+
+    /** Deletes all snapshots, with their checkpoints. */
+    public void deleteSnapshots() throws StorageException {
+        for (EntryId id : snapshots.list(GROUP)) {
+            snapshots.delete(GROUP, id);
+        }
     }
 
     public SnapshotStore.Source openSnapshot(SnapshotMetadata snapshot) throws StorageException {

@@ -100,6 +100,11 @@ final class NodeRunner {
             directory.change(known ->
                     known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
         }
+        if (file.state() == ClusterFile.State.JOINING && started.view().term() == 0 && !directory.inheritedSnapshot()) {
+            // A node without a term keeps its snapshots, because its log may have been lost. This one has never been a
+            // member, so it can only have an unrecorded copy of a leader's, which takes the room for the next transfer.
+            stores.deleteSnapshots();
+        }
         file.peers().forEach(network::setPeer);
         node.set(started);
         network.transport().start(started.inbound());

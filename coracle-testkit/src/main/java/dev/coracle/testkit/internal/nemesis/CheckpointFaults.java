@@ -160,14 +160,7 @@ public final class CheckpointFaults {
             cluster.onMember(leader, "Raft.transferLeadership/1", raft -> raft.transferLeadership(successor));
         }
         if (random.nextBoolean()) {
-            SnapshotReception reception = processes.host(receiver).reception();
-            reception.killAtNextStored(() -> {
-                if (cluster.member(receiver) == null) {
-                    // A joiner's log may still be empty, and a node with an empty log deletes no snapshot.
-                    reception.allowUnrecorded();
-                }
-                processes.kill(receiver);
-            });
+            processes.host(receiver).reception().killAtNextStored(() -> processes.kill(receiver));
         }
     }
 

@@ -96,11 +96,6 @@ public final class SnapshotReception {
         killAtNextStored = kill;
     }
 
-    /** Lets the next start keep the snapshot that was just stored. */
-    public void allowUnrecorded() {
-        unrecorded = null;
-    }
-
     /**
      * Stops delaying snapshot transfers, and cancels any fault that was planned for the next transfer. The disk space
      * limit of {@link #limitRoom} stays in force, because a healthy member must be able to work within that limit.
