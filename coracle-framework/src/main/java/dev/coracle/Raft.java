@@ -7,7 +7,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.Promise;
-import dev.coracle.internal.member.Engine;
+import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.LeaveJointTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
@@ -62,11 +62,11 @@ import org.jspecify.annotations.Nullable;
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
     private final Settings<C, R, S> settings;
-    private final Engine<C, R, S> engine;
+    private final GroupEngine<C, R, S> engine;
     private final PendingRequests requests;
     private final CommandSender<C, R> commands;
 
-    Raft(Settings<C, R, S> settings, Engine<C, R, S> engine) {
+    Raft(Settings<C, R, S> settings, GroupEngine<C, R, S> engine) {
         this.settings = settings;
         this.engine = engine;
         this.requests = engine.requests();
@@ -191,7 +191,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** The address that the other members use, with the port that was bound. */
     public String raftAddress() {
-        return engine.file().address();
+        return engine.context().contacts().ownAddress();
     }
 
     /** The member that leads, as far as this member knows. */
@@ -227,7 +227,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** This member's {@link RaftBuilder#applicationVersion}. */
     public int applicationVersion() {
-        return engine.versions().own().application();
+        return engine.context().versions().own().application();
     }
 
     /**
@@ -236,7 +236,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * version. Use it to decide which features to offer, never inside {@code apply}.
      */
     public int lowestApplicationVersion() {
-        return engine.versions().lowestApplicationVersion();
+        return engine.context().versions().lowestApplicationVersion();
     }
 
     /**
@@ -244,7 +244,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * See {@link RaftBuilder#commandVersion}.
      */
     public int requiredApplicationVersion() {
-        return engine.versions().required().application();
+        return engine.context().versions().required().application();
     }
 
     /**
@@ -261,7 +261,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * credentials that do not reveal their certificate. Does not wait.
      */
     public Optional<Instant> certificateExpiry() {
-        return engine.certificate().expiry();
+        return engine.context().certificateExpiry();
     }
 
     /** What this member knows about itself, without waiting. */
@@ -273,17 +273,17 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** The cluster's {@linkplain RaftBuilder#clusterName name}. */
     public String clusterName() {
-        return engine.file().clusterName();
+        return engine.context().identity().clusterName();
     }
 
     /** The cluster's id, which is never 0. A cluster that was restored or recovered has a new one. */
     public long clusterId() {
-        return engine.file().clusterId();
+        return engine.context().identity().clusterId();
     }
 
     /** Whose protocol the cluster speaks. */
     public Dialect dialect() {
-        return engine.file().dialect();
+        return engine.context().identity().dialect();
     }
 
     /** What each member says of itself, ascending by id; one that does not answer has a report that says so. */
@@ -459,7 +459,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         engine.close();
     }
 
-    Engine<C, R, S> engine() {
+    GroupEngine<C, R, S> engine() {
         return engine;
     }
 }

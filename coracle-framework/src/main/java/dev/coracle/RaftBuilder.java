@@ -3,7 +3,7 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.base.HostAndPort;
-import dev.coracle.internal.member.Engine;
+import dev.coracle.internal.host.HostEngine;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.world.RealThreads;
@@ -641,7 +641,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // It must not adopt the dialect of a cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        Raft<C, R, S> started = new Raft<>(checked, Engine.start(checked, world));
+        Raft<C, R, S> started =
+                new Raft<>(checked, HostEngine.start(checked, world).root());
         if (!checked.daemonThreads && world.threads() instanceof RealThreads) {
             // One thread that is no daemon keeps the process; those that work need not be changed for it.
             world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);

@@ -186,8 +186,7 @@ public final class StoppedMember implements AutoCloseable {
                 required = fill(log, streams(world, snapshots), reader);
             }
             long clusterId = newClusterId(world);
-            ClusterFile file = reader.head()
-                    .toClusterFile(clusterId)
+            ClusterFile file = restoredFile(reader.head(), clusterId)
                     .inNewCluster(clusterId)
                     .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
@@ -317,7 +316,13 @@ public final class StoppedMember implements AutoCloseable {
 
     private void write(InputStream data, long dataBytes, OutputStream out) throws IOException, StorageException {
         Backup.write(
-                BackupHead.of(world.timeMillis(), file, recovered.snapshot(), dataBytes, last.index()),
+                BackupHead.of(
+                        world.timeMillis(),
+                        file.identity(),
+                        file.address(),
+                        recovered.snapshot(),
+                        dataBytes,
+                        last.index()),
                 data,
                 this::forEachEntry,
                 out);
@@ -370,6 +375,24 @@ public final class StoppedMember implements AutoCloseable {
             members.apply(entry);
         }
         last = new EntryId(term, last.index() + entries.size());
+    }
+
+    /** The cluster file for restoring a backup's member into a new cluster. */
+    private static ClusterFile restoredFile(BackupHead head, long clusterId) {
+        return new ClusterFile(
+                Dialect.NATIVE,
+                clusterId,
+                head.clusterName(),
+                head.id(),
+                head.incarnation(),
+                ClusterFile.State.MEMBER,
+                head.address(),
+                List.of(),
+                Ids.byId(),
+                Ids.byId(),
+                ClusterFile.Past.NONE,
+                Version.NONE,
+                head.kind());
     }
 
     private static long newClusterId(World world) {

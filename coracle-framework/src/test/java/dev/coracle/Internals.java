@@ -2,13 +2,13 @@ package dev.coracle;
 
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
-import dev.coracle.internal.member.Engine;
+import dev.coracle.internal.member.GroupEngine;
 
 /** Opens the API's package-private parts to the tests of internal packages. */
 public final class Internals {
     private Internals() {}
 
-    public static Engine<?, ?, ?> engine(Raft<?, ?, ?> raft) {
+    public static GroupEngine<?, ?, ?> engine(Raft<?, ?, ?> raft) {
         return raft.engine();
     }
 

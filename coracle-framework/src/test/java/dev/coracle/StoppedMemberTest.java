@@ -180,10 +180,8 @@ class StoppedMemberTest {
         assertThat(other.session(session.id(), 1).propose("one").join()).isEqualTo(1);
         Raft<String, Long, Journal> joined = cluster.start("y", builder -> builder.join(other.raftAddress()));
         assertThat(Cluster.lines(joined)).containsExactly("one", "two");
-        assertThat(ClusterIds.isRestored(Internals.engine(joined).file().clusterId()))
-                .isTrue();
-        assertThat(ClusterIds.isRestored(Internals.engine(rafts.get(2)).file().clusterId()))
-                .isFalse();
+        assertThat(ClusterIds.isRestored(joined.clusterId())).isTrue();
+        assertThat(ClusterIds.isRestored(rafts.get(2).clusterId())).isFalse();
         assertThat(joined.status().term()).isGreaterThan(beforeMillis);
         joined.snapshot().join();
         cluster.stop("y");

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -12,8 +14,15 @@ import dev.coracle.node.RaftNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +30,10 @@ import org.slf4j.LoggerFactory;
 class ArchitectureTest {
     private static final String ROOT = "dev.coracle";
     private static final String VIOLATING = "dev.coracle.cli.violating";
+
+    /** What a process has once. A class that uses one of these is a part of the host, too. */
+    private static final Pattern HOST_PARTS = Pattern.compile(ROOT + "\\.(World|Network|internal\\.("
+            + "(host|directory|identity|tls|raftify)\\..*|local\\.Endpoint|backup\\.BackupSender))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -169,17 +182,49 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheEntryPointsKnowTheEngine() {
-        assertThat(MAIN.get(ROOT + ".internal.member.Engine").getDirectDependenciesToSelf())
-                .map(dependency -> dependency.getOriginClass().getSimpleName())
-                .containsOnly("Raft", "RaftBuilder");
+    void onlyTheEntryPointsAndTheHostKnowAnEngine() {
+        assertThat(usersOf(".internal.host.HostEngine")).containsOnly("RaftBuilder", "RootContext");
+        assertThat(usersOf(".internal.member.GroupEngine")).containsOnly("Raft", "RaftBuilder", "HostEngine");
+    }
+
+    @Test
+    void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
+        assertThat(pathsToTheHost("Raft")).isEmpty();
+        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > HostEngine");
+        assertThat(pathsToTheHost("internal.version.VersionRaise"))
+                .contains("VersionRaise > VersionFloor > DataDirectory");
+    }
+
+    /** Follows a class's dependencies through the framework's internal packages, until they reach a part of the host. */
+    private static List<String> pathsToTheHost(String start) {
+        JavaClass first = MAIN.get(ROOT + "." + start);
+        Map<JavaClass, String> paths = new HashMap<>(Map.of(first, first.getSimpleName()));
+        Queue<JavaClass> open = new ArrayDeque<>(List.of(first));
+        List<String> found = new ArrayList<>();
+        while (!open.isEmpty()) {
+            JavaClass origin = open.remove();
+            for (Dependency dependency : origin.getDirectDependenciesFromSelf()) {
+                JavaClass target = dependency.getTargetClass().getBaseComponentType();
+                String path = paths.get(origin) + " > " + target.getSimpleName();
+                if (HOST_PARTS.matcher(target.getName()).matches()) {
+                    found.add(path);
+                } else if (target.getName().startsWith(ROOT + ".internal.")
+                        && paths.putIfAbsent(target, path) == null) {
+                    open.add(target);
+                }
+            }
+        }
+        return found;
     }
 
     @Test
     void onlyTheEntryPointsKnowTheLoop() {
-        assertThat(MAIN.get(ROOT + ".node.internal.loop.Loop").getDirectDependenciesToSelf())
-                .map(dependency -> dependency.getOriginClass().getSimpleName())
-                .containsOnly("RaftNode", "AgentRunner");
+        assertThat(usersOf(".node.internal.loop.Loop")).containsOnly("RaftNode", "AgentRunner");
+    }
+
+    private static Stream<String> usersOf(String name) {
+        return MAIN.get(ROOT + name).getDirectDependenciesToSelf().stream()
+                .map(dependency -> dependency.getOriginClass().getSimpleName());
     }
 
     @Test

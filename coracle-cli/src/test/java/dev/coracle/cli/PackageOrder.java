@@ -79,7 +79,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "verify",
                         "client",
                         "raftify",
-                        "member"));
+                        "member",
+                        "host"));
     }
 
     static PackageOrder ofTransport(String root) {

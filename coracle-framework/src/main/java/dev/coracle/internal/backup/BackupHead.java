@@ -1,16 +1,12 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.settings.Version;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
-import java.util.List;
 
 /**
  * The header of a {@link Backup}.
@@ -34,40 +30,27 @@ public record BackupHead(
         long lastIndex,
         String kind) {
     public static BackupHead of(
-            long timeMillis, ClusterFile file, SnapshotMetadata snapshot, long dataBytes, long lastIndex) {
+            long timeMillis,
+            GroupIdentity member,
+            String address,
+            SnapshotMetadata snapshot,
+            long dataBytes,
+            long lastIndex) {
         return new BackupHead(
                 timeMillis,
-                file.clusterName(),
-                file.id(),
-                file.incarnation(),
-                file.address(),
+                member.clusterName(),
+                member.id(),
+                member.incarnation(),
+                address,
                 snapshot,
                 dataBytes,
                 lastIndex,
-                file.kind());
+                member.kind());
     }
 
     public BackupHead withKind(String newKind) {
         return new BackupHead(
                 timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind);
-    }
-
-    /** The cluster file for restoring the backup's member into a new cluster. */
-    public ClusterFile toClusterFile(long clusterId) {
-        return new ClusterFile(
-                Dialect.NATIVE,
-                clusterId,
-                clusterName,
-                id,
-                incarnation,
-                ClusterFile.State.MEMBER,
-                address,
-                List.of(),
-                Ids.byId(),
-                Ids.byId(),
-                ClusterFile.Past.NONE,
-                Version.NONE,
-                kind);
     }
 
     byte[] encode() {

@@ -119,10 +119,10 @@ public final class BackupSender implements AutoCloseable {
         });
     }
 
+    /** Ends the sessions. The source is closed by its group, before this. */
     @Override
     public void close() {
         closed = true;
-        backups.close();
         closeIdleSessions();
     }
 

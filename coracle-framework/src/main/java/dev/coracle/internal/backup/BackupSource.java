@@ -2,8 +2,8 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -32,7 +32,8 @@ public final class BackupSource implements AutoCloseable {
 
     private final SnapshotTaker snapshots;
     private final Opener opener;
-    private final Supplier<ClusterFile> file;
+    private final GroupIdentity identity;
+    private final Supplier<String> address;
     private final Clock clock;
     private final World.Worker worker;
 
@@ -42,10 +43,16 @@ public final class BackupSource implements AutoCloseable {
     private volatile boolean closed;
 
     public BackupSource(
-            SnapshotTaker snapshots, Opener opener, Supplier<ClusterFile> file, Clock clock, World.Worker worker) {
+            SnapshotTaker snapshots,
+            Opener opener,
+            GroupIdentity identity,
+            Supplier<String> address,
+            Clock clock,
+            World.Worker worker) {
         this.snapshots = snapshots;
         this.opener = opener;
-        this.file = file;
+        this.identity = identity;
+        this.address = address;
         this.clock = clock;
         this.worker = worker;
     }
@@ -56,7 +63,7 @@ public final class BackupSource implements AutoCloseable {
      * @param unreadable called if no snapshot can be opened
      */
     public void open(long deadlineNanos, Reply<Opened> reply, Consumer<StorageException> unreadable) {
-        if (file.get().dialect() == Dialect.NATIVE) {
+        if (identity.dialect() == Dialect.NATIVE) {
             open(deadlineNanos, MAX_TRIES, reply, unreadable);
         } else {
             reply.failed(Replies.refused(NO_BACKUPS));
@@ -82,8 +89,9 @@ public final class BackupSource implements AutoCloseable {
         }
         try {
             SnapshotStore.Source source = opener.open(snapshot);
-            reply.done(new Opened(
-                    BackupHead.of(clock.timeMillis(), file.get(), snapshot, source.size(), snapshot.index()), source));
+            BackupHead head = BackupHead.of(
+                    clock.timeMillis(), identity, address.get(), snapshot, source.size(), snapshot.index());
+            reply.done(new Opened(head, source));
         } catch (StorageException e) {
             unreadable.accept(e);
         }

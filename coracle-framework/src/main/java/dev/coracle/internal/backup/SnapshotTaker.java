@@ -113,7 +113,7 @@ public final class SnapshotTaker {
         }
         return Calls.members(
                         local.caller(),
-                        local.file().clusterId(),
+                        local.identity().clusterId(),
                         member.address(),
                         Duration.ofNanos(leaderTimeoutNanos / 2))
                 .handle((list, error) -> error == null

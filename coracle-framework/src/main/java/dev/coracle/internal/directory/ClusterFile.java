@@ -2,6 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.Member;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.settings.Version;
@@ -101,6 +102,10 @@ public record ClusterFile(
         firstMembers = List.copyOf(firstMembers);
         peers = Collections.unmodifiableSortedMap(peers);
         confirmed = Collections.unmodifiableSortedMap(confirmed);
+    }
+
+    public GroupIdentity identity() {
+        return new GroupIdentity(dialect, clusterId, clusterName, kind, id, incarnation);
     }
 
     public ClusterFile withState(State newState) {

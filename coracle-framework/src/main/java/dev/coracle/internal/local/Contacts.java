@@ -8,18 +8,16 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Replica;
-import dev.coracle.raft.ConfState;
-import java.time.Duration;
+import dev.coracle.internal.state.Membership;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +27,9 @@ import org.jspecify.annotations.Nullable;
  * because only a leader updates it and a restored snapshot holds old addresses. If the two differ, the address at which
  * the expected member replies wins.
  */
-public final class Contacts {
-    public static final Duration TIMEOUT = Duration.ofSeconds(2);
-
-    /** A joiner that awaits promotion and is unreachable for this long is assumed to have given up. */
-    private static final long JOINER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
-
+public final class Contacts implements GroupContacts {
     private final NodeSlot node;
-    private final Replica<?, ?> replica;
+    private final Supplier<Membership> membership;
     private final DataDirectory directory;
 
     /** Fallback addresses from outside the log, by id. */
@@ -54,19 +47,16 @@ public final class Contacts {
 
     private final Map<Long, Long> silentSinceNanos = new ConcurrentHashMap<>();
 
-    /** Learners that asked to become voters while this node was the leader. */
-    private final Set<Long> awaitingVote = ConcurrentHashMap.newKeySet();
-
     public Contacts(
             NodeSlot node,
-            Replica<?, ?> replica,
+            Supplier<Membership> membership,
             DataDirectory directory,
             LongFunction<@Nullable String> hints,
             Endpoint network,
             World.Worker worker,
             Timing timing) {
         this.node = node;
-        this.replica = replica;
+        this.membership = membership;
         this.directory = directory;
         this.hints = hints;
         this.network = network;
@@ -74,7 +64,22 @@ public final class Contacts {
         this.timing = timing;
     }
 
-    /** A member's address, or null if unknown. */
+    @Override
+    public String ownAddress() {
+        return directory.member().address();
+    }
+
+    @Override
+    public SortedMap<Long, String> recorded() {
+        return directory.member().peers();
+    }
+
+    @Override
+    public void connectRecorded() {
+        recorded().forEach(network::setPeer);
+    }
+
+    @Override
     public @Nullable String addressOf(long id) {
         String reported;
         synchronized (this) {
@@ -86,7 +91,7 @@ public final class Contacts {
 
     /** A member's address according to the log, or empty if there is none. */
     private String logged(long id) {
-        MemberTable.Details known = replica.membership().table().member(id);
+        MemberTable.Details known = membership.get().table().member(id);
         return known == null ? "" : known.address();
     }
 
@@ -160,7 +165,7 @@ public final class Contacts {
             }
             try {
                 Identity found = Identity.read(new ByteReader(bytes));
-                MemberTable.Details known = replica.membership().table().member(found.id());
+                MemberTable.Details known = membership.get().table().member(found.id());
                 long incarnation = known == null ? 0 : known.incarnation();
                 boolean ours = found.clusterId() == clusterId
                         && Identity.refusal(found.id(), incarnation, found.incarnation()) == null;
@@ -177,12 +182,9 @@ public final class Contacts {
         silentSinceNanos.remove(id);
     }
 
-    /**
-     * Whether a member, possibly this one, is reachable at a different address. It counts as reachable until a
-     * connection to it fails.
-     */
+    @Override
     public boolean isReachableElsewhere(long id, String address) {
-        String known = id == node.id() ? directory.member().address() : addressOf(id);
+        String known = id == node.id() ? ownAddress() : addressOf(id);
         return known != null && !known.isEmpty() && !known.equals(address) && !silentSinceNanos.containsKey(id);
     }
 
@@ -190,38 +192,9 @@ public final class Contacts {
         silentSinceNanos.putIfAbsent(id, timing.nanoTime());
     }
 
-    private long silentNanos(long id) {
+    @Override
+    public long silentNanos(long id) {
         Long since = silentSinceNanos.get(id);
         return since == null ? 0 : timing.nanoTime() - since;
-    }
-
-    /** A suffix for a member's name that says how long it has been unreachable; empty below one second. */
-    public String silence(long id) {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(silentNanos(id));
-        return seconds == 0 ? "" : " (silent for " + seconds + " s)";
-    }
-
-    /** Removes the suffixes of {@link #silence} from a message. */
-    public static String withoutSilence(String text) {
-        return text.replaceAll(" \\(silent for \\d+ s\\)", "");
-    }
-
-    /** Records that a learner awaits promotion to voter. */
-    public void markAwaitingPromotion(long id) {
-        awaitingVote.add(id);
-    }
-
-    /** Stops tracking promoted joiners, so that they do not count as joiners if they are demoted later. */
-    public void membershipChanged(ConfState configuration) {
-        awaitingVote.removeIf(configuration.voters()::contains);
-    }
-
-    /** The learners that still await promotion and have been unreachable for a minute. */
-    public List<Long> abandonedJoiners(ConfState configuration) {
-        awaitingVote.removeIf(id -> !configuration.learners().contains(id));
-        return awaitingVote.stream()
-                .filter(id -> silentNanos(id) >= JOINER_TIMEOUT_NANOS)
-                .sorted(Long::compareUnsigned)
-                .toList();
     }
 }

@@ -1,7 +1,6 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.Member;
-import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.raft.RawNode;
@@ -14,13 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class MemberView {
     private final NodeSlot node;
     private final Replica<?, ?> replica;
-    private final DataDirectory directory;
-    private final Contacts contacts;
+    private final GroupContacts contacts;
 
-    public MemberView(NodeSlot node, Replica<?, ?> replica, DataDirectory directory, Contacts contacts) {
+    public MemberView(NodeSlot node, Replica<?, ?> replica, GroupContacts contacts) {
         this.node = node;
         this.replica = replica;
-        this.directory = directory;
         this.contacts = contacts;
     }
 
@@ -36,7 +33,7 @@ public final class MemberView {
         return address == null ? null : new Member(leader, address, Member.Role.LEADER);
     }
 
-    /** The last applied membership, or the one stored in the data directory if none has been applied yet. */
+    /** The last applied membership, or the recorded one if none has been applied yet. */
     public List<Member> members() {
         Membership membership = replica.membership();
         long leader = node.leader();
@@ -50,9 +47,7 @@ public final class MemberView {
         }
 
         List<Member> stored = new ArrayList<>();
-        directory
-                .member()
-                .peers()
+        contacts.recorded()
                 .forEach((peer, address) ->
                         stored.add(new Member(peer, address, peer == leader ? Member.Role.LEADER : Member.Role.VOTER)));
         return List.copyOf(stored);

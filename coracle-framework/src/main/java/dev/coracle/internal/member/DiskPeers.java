@@ -6,7 +6,7 @@ import dev.coracle.internal.checkpoint.OtherMembers;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.ReportCollector;
-import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
@@ -15,13 +15,13 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** Answers the questions of a machine on disk from the members' versions and reports, which are assembled after it. */
+/** Answers the questions of a machine on disk from the members' versions, and from reports that are assembled after it. */
 final class DiskPeers implements OtherMembers {
     /** Longer than the pause between two rounds of asking for versions. */
     private static final int WAIT_ELECTION_TIMEOUTS = 4;
 
     private final NodeSlot node;
-    private final Supplier<MemberVersions> versions;
+    private final GroupVersions versions;
     private final Supplier<ReportCollector> reports;
     private final Timing timing;
 
@@ -30,7 +30,7 @@ final class DiskPeers implements OtherMembers {
 
     private long waitingSinceNanos;
 
-    DiskPeers(NodeSlot node, Supplier<MemberVersions> versions, Supplier<ReportCollector> reports, Timing timing) {
+    DiskPeers(NodeSlot node, GroupVersions versions, Supplier<ReportCollector> reports, Timing timing) {
         this.node = node;
         this.versions = versions;
         this.reports = reports;
@@ -49,12 +49,12 @@ final class DiskPeers implements OtherMembers {
 
     @Override
     public boolean isMajorityKnown() {
-        return versions.get().isMajorityKnown();
+        return versions.isMajorityKnown();
     }
 
     @Override
     public OptionalLong anyOnHeap() {
-        return versions.get().anyOnHeap();
+        return versions.anyOnHeap();
     }
 
     @Override

@@ -1,11 +1,9 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.StopFuture;
 import dev.coracle.internal.local.Lifecycle;
@@ -13,67 +11,64 @@ import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.world.Waits;
-import dev.coracle.node.Disk;
-import dev.coracle.node.StorageException;
+import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
-import java.nio.file.Path;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The resources that a member acquires before its id is known: the locked directory, the workers and the listeners.
- * They are released in order when the member stops or its start fails.
+ * The lifecycle, the workers and the listeners of a member, which exist before its id is known. Shuts the member down in
+ * order when it stops or its start fails.
  */
-final class MemberResources {
+public final class MemberResources {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    final Lifecycle lifecycle = new Lifecycle(this::beginShutDown);
-    final DataDirectory directory;
-    final Timing timing;
-    final CallbackDispatcher callbacks;
-    final StopFuture stoppedForApplication;
-    final RequestTimer timer;
+    public final Lifecycle lifecycle = new Lifecycle(this::beginShutDown);
+    public final Timing timing;
+    public final RequestTimer timer;
 
     /** Runs short tasks that may wait for the disk, so that the node's threads do not. */
-    final World.Worker worker;
+    public final World.Worker worker;
 
-    final World.Worker backupWorker;
+    public final World.Worker backupWorker;
+
+    final World.Threads threads;
+    final CallbackDispatcher callbacks;
+    final StopFuture stoppedForApplication;
     final ListenerNotifier listeners;
-    private final World.Threads threads;
+
+    private final Runnable unlock;
     private final StopCallbacks stopCallbacks = new StopCallbacks();
     private volatile long id;
 
-    /** Closed in this order, before the directory is unlocked. */
+    /** Closed in this order, before the files are unlocked. */
     private volatile List<AutoCloseable> parts;
 
-    MemberResources(Settings<?, ?, ?> settings, World world) throws StartException, StorageException {
-        directory = open(settings, world.disk());
-        try {
-            threads = world.threads();
-            timing = Timing.of(settings, world.clock());
-            callbacks = new CallbackDispatcher(threads, settings.callbackExecutor);
-            stoppedForApplication = new StopFuture(callbacks);
-            Path name = directory.path().getFileName();
-            timer = new RequestTimer(threads.worker("coracle-timer-" + name, lifecycle::fail));
-            worker = threads.worker("coracle-worker-" + name, lifecycle::fail);
-            backupWorker = threads.worker("coracle-backup-" + name);
-            listeners = new ListenerNotifier(
-                    lifecycle, worker, timing, settings.listeners, threads, "coracle-listener-" + name);
-            parts = List.of(worker, backupWorker);
-        } catch (RuntimeException | Error e) {
-            directory.close();
-            throw e;
-        }
-    }
-
-    /** Opens and locks the directory of a member. */
-    private static DataDirectory open(Settings<?, ?, ?> settings, Disk disk) throws StartException, StorageException {
-        Path path = settings.dataDirectory;
-        if (path == null) {
-            return DataDirectory.inMemory();
-        }
-        return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
+    /**
+     * Starts the workers.
+     *
+     * @param name ends the names of the workers
+     * @param unlock releases the member's files, once nothing writes to them any more
+     */
+    public MemberResources(
+            Settings<?, ?, ?> settings,
+            World.Threads threads,
+            Clock clock,
+            CallbackDispatcher callbacks,
+            String name,
+            Runnable unlock) {
+        this.threads = threads;
+        this.callbacks = callbacks;
+        this.unlock = unlock;
+        timing = Timing.of(settings, clock);
+        stoppedForApplication = new StopFuture(callbacks);
+        timer = new RequestTimer(threads.worker("coracle-timer-" + name, lifecycle::fail));
+        worker = threads.worker("coracle-worker-" + name, lifecycle::fail);
+        backupWorker = threads.worker("coracle-backup-" + name);
+        listeners = new ListenerNotifier(
+                lifecycle, worker, timing, settings.listeners, threads, "coracle-listener-" + name);
+        parts = List.of(worker, backupWorker);
     }
 
     /** Sets the components to close at shutdown, in order. Closing them must close both workers. */
@@ -83,7 +78,7 @@ final class MemberResources {
     }
 
     /** Stops the member, and waits until it is down and the application has cleaned up. */
-    void close(String reason) {
+    public void close(String reason) {
         lifecycle.stop(new StopReason(StopReason.Kind.CLOSED, reason, null));
         awaitStopped();
         stopCallbacks.await();
@@ -116,8 +111,8 @@ final class MemberResources {
                 closeQuietly(open.get(i));
             }
         } finally {
-            // Unlock even after a failure, or no other node in this process could use the directory.
-            directory.close();
+            // Unlock even after a failure, or no other node in this process could use the files.
+            unlock.run();
             closeQuietly(timer);
             reportStopped(reason);
         }

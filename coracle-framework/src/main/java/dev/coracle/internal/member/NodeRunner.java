@@ -4,18 +4,14 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.application.MachineUse;
-import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.ShapeFile;
-import dev.coracle.internal.directory.Stores;
-import dev.coracle.internal.local.Endpoint;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.Replica;
+import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
@@ -30,17 +26,15 @@ import org.jspecify.annotations.Nullable;
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
 final class NodeRunner {
     private final Settings<?, ?, ?> settings;
-    private final World world;
-    private final DataDirectory directory;
-    private final ShapeFile shape;
+    private final GroupContext context;
     private final Stores stores;
     private final Replica<?, ?> replica;
     private final MachineUse<?, ?> machine;
-    private final Endpoint network;
     private final NodeSlot node;
-    private final Lifecycle lifecycle;
-    private final MembershipProtocol protocol;
     private final RaftObserver observer;
+    private final Lifecycle lifecycle;
+    private final World.Threads threads;
+    private final Clock clock;
 
     // Guarded by this.
     private @Nullable LogStore log;
@@ -49,34 +43,30 @@ final class NodeRunner {
 
     NodeRunner(
             Settings<?, ?, ?> settings,
-            World world,
-            DataDirectory directory,
-            ShapeFile shape,
+            GroupContext context,
             Stores stores,
             Replica<?, ?> replica,
             MachineUse<?, ?> machine,
-            Endpoint network,
             NodeSlot node,
+            RaftObserver observer,
             Lifecycle lifecycle,
-            MembershipProtocol protocol,
-            RaftObserver observer) {
+            World.Threads threads,
+            Clock clock) {
         this.settings = settings;
-        this.world = world;
-        this.directory = directory;
-        this.shape = shape;
+        this.context = context;
         this.stores = stores;
         this.replica = replica;
         this.machine = machine;
-        this.network = network;
         this.node = node;
-        this.lifecycle = lifecycle;
-        this.protocol = protocol;
         this.observer = observer;
+        this.lifecycle = lifecycle;
+        this.threads = threads;
+        this.clock = clock;
     }
 
     /** Opens the log and starts the node. Called once. */
     synchronized void run() throws StorageException, StartException {
-        NodeConfig config = config(directory.member());
+        NodeConfig config = config();
         if (lifecycle.hasStopped()) {
             throw new StartException(StartException.Kind.REFUSED, "the node was closed while it started");
         }
@@ -86,36 +76,25 @@ final class NodeRunner {
                 config,
                 opened,
                 stores.snapshots(),
-                network.transport(),
+                context.transport(),
                 replica,
-                new SplittableRandom(world.random().nextLong())::nextInt,
+                new SplittableRandom(context.random().nextLong())::nextInt,
                 replica.format().changes());
         started.onFailure(this::onFailure);
         machine.begin(started.view().applied() > 0);
         usesMachine = true;
-        shape.store();
-        ClusterFile file = directory.member();
-        if (file.state() == ClusterFile.State.NEW) {
-            // From now on the node may vote, so an empty log must never again be mistaken for a new one.
-            directory.change(known ->
-                    known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
-        }
-        if (file.state() == ClusterFile.State.JOINING && started.view().term() == 0 && !directory.inheritedSnapshot()) {
-            // A node without a term keeps its snapshots, because its log may have been lost. This one has never been a
-            // member, so it can only have an unrecorded copy of a leader's, which takes the room for the next transfer.
-            stores.deleteSnapshots();
-        }
-        file.peers().forEach(network::setPeer);
+        context.storage().markRunning(stores, started.view().term());
+        context.contacts().connectRecorded();
         node.set(started);
-        network.transport().start(started.inbound());
-        agents = world.threads().run(started, config, world.clock(), lifecycle::fail);
+        context.transport().start(started.inbound());
+        agents = threads.run(started, config, clock, lifecycle::fail);
     }
 
     @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
     private void onFailure(Throwable cause) {
         CommandTracker.Failed command = replica.tracker().failed();
         if (cause instanceof RestoreException || (command != null && command.type() == null)) {
-            shape.onUndecodableData();
+            context.storage().onUndecodableData();
         }
         if (command == null || command.thrown() != cause) {
             lifecycle.fail(cause);
@@ -123,14 +102,14 @@ final class NodeRunner {
         }
         String advice = settings.isOnDisk() && cause instanceof UncheckedIOException
                 ? FailureAdvice.ofDisk(command)
-                : FailureAdvice.of(command, directory.member().clusterId(), settings.name("skipEntry"));
+                : FailureAdvice.of(command, context.identity().clusterId(), settings.name("skipEntry"));
         lifecycle.stop(new StopReason(StopReason.Kind.FAILED, advice, cause));
     }
 
-    private NodeConfig config(ClusterFile file) {
+    private NodeConfig config() {
         NodeConfig.Builder builder = NodeConfig.builder();
-        protocol.configure(builder, file);
-        if (settings.dataDirectory == null) {
+        context.protocol().configure(builder);
+        if (settings.inMemory) {
             // Snapshots limit the size of an in-memory log and cost no disk writes.
             builder.snapshotGrowthPercent(0);
         }
@@ -143,7 +122,7 @@ final class NodeRunner {
         if (settings.catchUpEntriesGiven) {
             builder.catchUpEntries(settings.catchUpEntries);
         }
-        return builder.id(file.id())
+        return builder.id(node.id())
                 .priority(settings.priority)
                 .tickNanos(settings.tickInterval.toNanos())
                 .electionTicks(settings.electionTicks)
@@ -154,10 +133,10 @@ final class NodeRunner {
                 .maxProposalBytes(Math.max(settings.maxEntryBytes, 4_096)
                         + replica.format().overheadBytes())
                 .maxPendingBytes(settings.maxPendingBytes)
-                .heapBytes(world.threads().heap().maxBytes())
-                .clock(world.clock())
+                .heapBytes(threads.heap().maxBytes())
+                .clock(clock)
                 .observer(observer)
-                .storageObserver(settings.storageObserver, world.clock())
+                .storageObserver(settings.storageObserver, clock)
                 .build();
     }
 
@@ -181,7 +160,7 @@ final class NodeRunner {
             if (ended != null && ended.hasAbandonedStateMachine()) {
                 CompletableFuture<?> filesReleased = stores.machine().filesReleased();
                 machine.abandon(filesReleased);
-                directory.keepLockedUntil(filesReleased);
+                context.storage().keepLockedUntil(filesReleased);
             }
             machine.end();
         }

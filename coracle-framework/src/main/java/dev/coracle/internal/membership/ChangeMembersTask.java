@@ -75,7 +75,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         local.withMembership(deadlineNanos, reply, members -> {
             String refusal = refusal(members, local);
             if (isSelfPromotion() && members.configuration().learners().contains(sender)) {
-                local.contacts().markAwaitingPromotion(sender);
+                local.joiners().markAwaitingPromotion(sender);
             }
             if (refusal != null) {
                 reply.failed(Replies.refused(refusal));

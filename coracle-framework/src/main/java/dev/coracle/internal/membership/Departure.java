@@ -5,8 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.RequestTimer;
@@ -20,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 /** Stops a member that leaves its cluster, or learns that it was removed. */
 public final class Departure {
     private final long id;
-    private final DataDirectory directory;
+    private final GroupStorage storage;
     private final Lifecycle lifecycle;
     private final Route route;
     private final World.Worker worker;
@@ -32,14 +31,14 @@ public final class Departure {
 
     public Departure(
             long id,
-            DataDirectory directory,
+            GroupStorage storage,
             Lifecycle lifecycle,
             Route route,
             World.Worker worker,
             RequestTimer timer,
             Timing timing) {
         this.id = id;
-        this.directory = directory;
+        this.storage = storage;
         this.lifecycle = lifecycle;
         this.route = route;
         this.worker = worker;
@@ -93,13 +92,13 @@ public final class Departure {
         });
     }
 
-    /** Records the removal in the directory and stops the member. Called on the worker thread. */
+    /** Records the removal on disk and stops the member. Called on the worker thread. */
     public void stopAsRemoved(String text) {
         if (lifecycle.hasStopped()) {
             return;
         }
         try {
-            directory.change(file -> file.withState(ClusterFile.State.LEFT));
+            storage.markLeft();
         } catch (StorageException e) {
             lifecycle.fail(e);
             return;
@@ -111,8 +110,8 @@ public final class Departure {
     }
 
     /**
-     * Stops the member because the others no longer know it. NB: the local log does not confirm the removal, so the
-     * directory is unchanged. If the others are wrong, the member can be restarted.
+     * Stops the member because the others no longer know it. NB: the local log does not confirm the removal, so it
+     * is not recorded. If the others are wrong, the member can be restarted.
      */
     public void stopAsUnknown(String text) {
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;

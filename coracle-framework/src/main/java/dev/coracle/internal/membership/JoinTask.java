@@ -193,7 +193,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                     Ids.nameOf(joiner.replaces()) + " leads, and cannot be replaced as long as it does"));
             return;
         }
-        List<Long> abandonedJoiners = local.contacts().abandonedJoiners(members.configuration());
+        List<Long> abandonedJoiners = local.joiners().abandonedJoiners(members.configuration());
         List<ConfChangeSingle> changes = new ArrayList<>();
         members.table().members().forEach((member, known) -> {
             // Do not replace a member that has moved, even if the log still has its old address.
@@ -216,7 +216,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         });
         changes.add(new ConfChangeSingle(type, id));
         if (joiner.votes()) {
-            local.contacts().markAwaitingPromotion(id);
+            local.joiners().markAwaitingPromotion(id);
         }
         Reconfiguration.Goal goal = new Reconfiguration.Goal(
                 changes,

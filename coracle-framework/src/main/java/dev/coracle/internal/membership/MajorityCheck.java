@@ -2,7 +2,7 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
@@ -93,7 +93,7 @@ final class MajorityCheck {
         this.joiners = joiners;
         this.deadlineNanos = deadlineNanos;
         this.reply = reply;
-        this.maxWaitNanos = Math.max(Contacts.TIMEOUT.toNanos(), local.electionNanos());
+        this.maxWaitNanos = Math.max(GroupContacts.TIMEOUT.toNanos(), local.electionNanos());
     }
 
     /** A refusal that members retry until the caller's deadline. */

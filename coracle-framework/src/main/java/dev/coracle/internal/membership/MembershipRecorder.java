@@ -53,14 +53,14 @@ public final class MembershipRecorder {
     }
 
     /** Schedules a write of the current membership. */
-    public void persistSoon(MembershipProtocol protocol) {
+    public void persistSoon(RootProtocol protocol) {
         // Coalesced: each write uses the latest state, so one after the last change is enough.
         if (persisting.compareAndSet(false, true)) {
             worker.execute(() -> persist(protocol));
         }
     }
 
-    private void persist(MembershipProtocol protocol) {
+    private void persist(RootProtocol protocol) {
         long id = node.id();
         persisting.set(false);
         // Read before the table, so that true means that the table includes the whole replay.

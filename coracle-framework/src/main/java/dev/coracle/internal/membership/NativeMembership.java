@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The native membership protocol: the log records each member's id, incarnation and address. */
-public final class NativeMembership implements MembershipProtocol {
+public final class NativeMembership implements RootProtocol {
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
     private final Announcer announcer;
@@ -57,7 +57,8 @@ public final class NativeMembership implements MembershipProtocol {
     }
 
     @Override
-    public void configure(NodeConfig.Builder config, ClusterFile file) {
+    public void configure(NodeConfig.Builder config) {
+        ClusterFile file = directory.member();
         config.bootstrap(bootstrap(file))
                 .shareCommit(true)
                 .fastFailover(true)

@@ -5,8 +5,8 @@ import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Attempt;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Promotes a joiner to voter. It joins as a learner, which does not affect the quorum, and requests promotion once it
  * has caught up. It retries until its own log shows it as a voter, across leader changes and restarts: the pending
- * promotion is stored in the directory.
+ * promotion is stored on disk.
  */
 public final class Promotion {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -41,7 +41,8 @@ public final class Promotion {
     private final Lifecycle lifecycle;
     private final World.Worker worker;
     private final Timing timing;
-    private final DataDirectory directory;
+    private final GroupStorage storage;
+    private final GroupContacts contacts;
     private final AtomicBoolean requestPending = new AtomicBoolean();
     private final CompletableFuture<Done> promoted = new CompletableFuture<>();
 
@@ -58,7 +59,8 @@ public final class Promotion {
             Lifecycle lifecycle,
             World.Worker worker,
             Timing timing,
-            DataDirectory directory,
+            GroupStorage storage,
+            GroupContacts contacts,
             long delayNanos) {
         this.node = node;
         this.replica = replica;
@@ -66,7 +68,8 @@ public final class Promotion {
         this.lifecycle = lifecycle;
         this.worker = worker;
         this.timing = timing;
-        this.directory = directory;
+        this.storage = storage;
+        this.contacts = contacts;
         this.delayNanos = delayNanos;
     }
 
@@ -85,12 +88,12 @@ public final class Promotion {
     }
 
     private boolean isWaiting() {
-        return replica.membership().configuration().learners().contains(node.id()) && directory.awaitsVote();
+        return replica.membership().configuration().learners().contains(node.id()) && storage.awaitsVote();
     }
 
     /** Called on the applier thread after a membership change. */
     public void membershipChanged(ConfState configuration) {
-        if (!directory.awaitsVote()) {
+        if (!storage.awaitsVote()) {
             return;
         }
         if (configuration.voters().contains(node.id())) {
@@ -102,7 +105,7 @@ public final class Promotion {
 
     private void finish() {
         try {
-            directory.setAwaitsVote(false);
+            storage.markPromoted();
             promoted.complete(Done.DONE);
         } catch (StorageException e) {
             lifecycle.fail(e);
@@ -122,8 +125,7 @@ public final class Promotion {
 
     private void request() {
         LeaderTask<List<Long>> task = new ChangeMembersTask(
-                List.of(directory.member().address()),
-                List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, node.id())));
+                List.of(contacts.ownAddress()), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, node.id())));
         Reply<List<Long>> reply = Replies.of(ids -> requestPending.set(false), this::retryLater);
         new Attempt<>(route, task, timing.requestDeadlineNanos(), reply).begin();
     }
@@ -131,7 +133,8 @@ public final class Promotion {
     private void retryLater(Failure failure) {
         worker.execute(() -> {
             requestPending.set(false);
-            boolean changed = !Contacts.withoutSilence(failure.text()).equals(Contacts.withoutSilence(reason));
+            boolean changed =
+                    !GroupContacts.withoutSilence(failure.text()).equals(GroupContacts.withoutSilence(reason));
             reason = failure.text();
             if (changed && isWaiting() && !node.hasStopped()) {
                 LOG.warn("{}", warning());

@@ -1,11 +1,11 @@
 package dev.coracle.internal.membership;
 
+import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -37,10 +37,10 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
 
     @Override
     public void perform(TaskContext local, long deadlineNanos, Reply<Ticket> reply) {
-        ClusterFile file = local.file();
-        if (!file.clusterName().equals(clusterName)) {
+        String ownName = local.identity().clusterName();
+        if (!ownName.equals(clusterName)) {
             reply.failed(Replies.refused(
-                    "the name \"" + clusterName + "\" is not that of this cluster, \"" + file.clusterName() + "\""));
+                    "the name \"" + clusterName + "\" is not that of this cluster, \"" + ownName + "\""));
             return;
         }
         local.rules()
@@ -55,7 +55,8 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
     private static void ticket(long id, TaskContext local, Reply<Ticket> reply) {
         SortedMap<Long, String> peers = Ids.byId();
         local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
-        reply.done(new Ticket(local.file().clusterId(), id, local.node().id(), peers, local.kind()));
+        GroupIdentity leader = local.identity();
+        reply.done(new Ticket(leader.clusterId(), id, leader.id(), peers, leader.kind()));
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -79,7 +79,7 @@ public final class RaftifyLeaderRules implements LeaderRules {
     @Override
     public CompletableFuture<Boolean> storesOnlyAfterJoining(TaskContext local, long joiner) {
         String address = String.valueOf(local.contacts().addressOf(joiner));
-        return local.call(address, CallKind.IDENTIFY, new byte[0], Contacts.TIMEOUT)
+        return local.call(address, CallKind.IDENTIFY, new byte[0], GroupContacts.TIMEOUT)
                 .handle((response, error) -> Calls.is(CallException.Kind.UNKNOWN_METHOD, error));
     }
 }

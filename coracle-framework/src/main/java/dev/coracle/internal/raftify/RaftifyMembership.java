@@ -11,9 +11,9 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.Departure;
-import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.membership.Promotion;
+import dev.coracle.internal.membership.RootProtocol;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MemberTable;
@@ -31,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
  * The membership protocol of clusters that may include raftify nodes. The log records little more than member ids.
  * Addresses come from tickets, from the contexts of configuration changes and from other members.
  */
-public final class RaftifyMembership implements MembershipProtocol {
+public final class RaftifyMembership implements RootProtocol {
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -102,7 +102,8 @@ public final class RaftifyMembership implements MembershipProtocol {
     }
 
     @Override
-    public void configure(NodeConfig.Builder config, ClusterFile file) {
+    public void configure(NodeConfig.Builder config) {
+        ClusterFile file = directory.member();
         // raftify disables checkQuorum by default, so a lagging node campaigns in ever higher terms. Members that
         // ignored it while they have a leader would lock it out permanently.
         config.initialConfiguration(format.initialConfiguration(file.firstMembers()))

@@ -28,8 +28,8 @@ import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.LeaveJointTask;
-import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.RootProtocol;
 import dev.coracle.internal.membership.Ticket;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
@@ -67,7 +67,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     private final MemberView view;
     private final Route route;
     private final VersionGate gate;
-    private final MembershipProtocol protocol;
+    private final RootProtocol protocol;
     private final LocalStatus localStatus;
     private final SnapshotTaker snapshots;
     private final World.Worker worker;
@@ -79,7 +79,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
             MemberView view,
             Route route,
             VersionGate gate,
-            MembershipProtocol protocol,
+            RootProtocol protocol,
             LocalStatus localStatus,
             SnapshotTaker snapshots,
             World.Worker worker,

@@ -1,10 +1,11 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Clock;
@@ -25,10 +26,10 @@ public record TaskContext(
         Replica<?, ?> replica,
         LeaderRules rules,
         NewcomerCheck newcomers,
-        ClusterFile file,
-        String kind,
+        GroupIdentity identity,
         Caller caller,
-        Contacts contacts,
+        GroupContacts contacts,
+        PendingJoiners joiners,
         Clock clock,
         RequestTimer timer,
         long electionNanos) {

@@ -6,7 +6,8 @@ import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
 import dev.coracle.Usage;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
@@ -26,7 +27,8 @@ import java.util.stream.Stream;
 public final class LocalStatus {
     private final NodeSlot node;
     private final MemberView view;
-    private final DataDirectory directory;
+    private final GroupStorage storage;
+    private final GroupContacts contacts;
     private final ActivityCounters counters;
     private final TransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
@@ -39,7 +41,8 @@ public final class LocalStatus {
     public LocalStatus(
             NodeSlot node,
             MemberView view,
-            DataDirectory directory,
+            GroupStorage storage,
+            GroupContacts contacts,
             ActivityCounters counters,
             TransferTracker transfers,
             List<Supplier<List<String>>> warnings,
@@ -50,7 +53,8 @@ public final class LocalStatus {
             Version stated) {
         this.node = node;
         this.view = view;
-        this.directory = directory;
+        this.storage = storage;
+        this.contacts = contacts;
         this.counters = counters;
         this.transfers = transfers;
         this.warnings = warnings;
@@ -100,14 +104,14 @@ public final class LocalStatus {
         Member self = status.members().stream()
                 .filter(member -> member.id() == node.id())
                 .findFirst()
-                .orElseGet(() -> Member.voter(node.id(), directory.member().address()));
+                .orElseGet(() -> Member.voter(node.id(), contacts.ownAddress()));
         return StatusCall.of(
                 self,
                 status,
                 version,
                 stated,
                 leaderFor(),
-                directory.usableBytes(),
+                storage.usableBytes(),
                 transfers.transfers(),
                 heap,
                 sessionBytes.getAsLong(),

@@ -12,7 +12,7 @@ import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import java.util.List;
@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * The version that each other member stated last. A member may have been rolled back since, so {@link VersionRaise} does
  * not rely on this. Thread-safe.
  */
-public final class MemberVersions {
+public final class MemberVersions implements GroupVersions {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Followers need not be connected to each other, so they notice a restart only by asking. */
@@ -38,7 +39,7 @@ public final class MemberVersions {
     private final Version own;
     private final boolean usesLevels;
     private final NodeSlot node;
-    private final Replica<?, ?> replica;
+    private final Supplier<Membership> membership;
     private final DataDirectory directory;
     private final Contacts contacts;
     private final VersionCall calls;
@@ -55,7 +56,7 @@ public final class MemberVersions {
     public MemberVersions(
             Settings<?, ?, ?> settings,
             NodeSlot node,
-            Replica<?, ?> replica,
+            Supplier<Membership> membership,
             DataDirectory directory,
             Contacts contacts,
             VersionCall calls,
@@ -65,7 +66,7 @@ public final class MemberVersions {
         this.own = settings.version();
         this.usesLevels = settings.commandLevel != null;
         this.node = node;
-        this.replica = replica;
+        this.membership = membership;
         this.directory = directory;
         this.contacts = contacts;
         this.calls = calls;
@@ -75,15 +76,17 @@ public final class MemberVersions {
         directory.firstLevelMembers().forEach(id -> stated.put(id, new Version(Version.FIRST_LEVEL, 0)));
     }
 
+    @Override
     public Version own() {
         return own;
     }
 
+    @Override
     public Version required() {
-        return replica.required();
+        return membership.get().table().required();
     }
 
-    /** A member that has not answered yet counts with the required version. */
+    @Override
     public int lowestApplicationVersion() {
         int lowest = node.hasReplayed() ? own.application() : 0;
         for (long id : others()) {
@@ -92,16 +95,16 @@ public final class MemberVersions {
         return Math.max(lowest, required().application());
     }
 
-    /** Tells whether a majority of the current voters have stated a version. */
+    @Override
     public boolean isMajorityKnown() {
-        List<Long> voters = replica.membership().configuration().voters();
+        List<Long> voters = membership.get().configuration().voters();
         long known = voters.stream()
                 .filter(id -> id == node.id() || stated.containsKey(id))
                 .count();
         return node.hasReplayed() && known > voters.size() / 2;
     }
 
-    /** Another member whose last stated version has no checkpoints. */
+    @Override
     public OptionalLong anyOnHeap() {
         return others().stream()
                 .filter(id -> !stated.getOrDefault(id, Version.CHECKPOINTS).covers(Version.CHECKPOINTS))
@@ -111,7 +114,7 @@ public final class MemberVersions {
 
     /** Includes the directory's peers, since a new member has not applied the first entries yet. */
     private SortedSet<Long> others() {
-        MemberTable table = replica.membership().table();
+        MemberTable table = membership.get().table();
         SortedSet<Long> ids = Ids.sorted(table.members().keySet());
         ids.addAll(directory.member().peers().keySet());
         ids.removeIf(id -> id == node.id() || table.removed().contains(id));
@@ -173,18 +176,15 @@ public final class MemberVersions {
         try {
             directory.setFirstLevelMembers(Ids.sorted(stated.keySet()).stream()
                     .filter(id -> stated.getOrDefault(id, Version.NONE).level() == Version.FIRST_LEVEL)
-                    .filter(id -> !replica.membership().table().removed().contains(id))
+                    .filter(id -> !membership.get().table().removed().contains(id))
                     .toList());
         } catch (StorageException e) {
             LOG.warn("the levels of the other members cannot be recorded: {}", e.getMessage());
         }
     }
 
-    /**
-     * Checks a level that is too low to be required by an entry. Such commands worked before members stated versions, also
-     * with a member down, so only a member that is known to be older stops them.
-     */
-    void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+    @Override
+    public void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
         if (directory.member().dialect() != Dialect.NATIVE) {
             send.run();
         } else if (node.hasStopped()) {

@@ -5,7 +5,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
@@ -71,7 +71,7 @@ public final class VersionCall {
 
     /** Leaves a request the time to report who was silent. */
     private long timeoutNanos() {
-        return Math.min(Contacts.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
+        return Math.min(GroupContacts.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
     }
 
     /** Asks a node, and raises its floor unless {@code floor} is {@link Version#NONE}. The future never fails. */

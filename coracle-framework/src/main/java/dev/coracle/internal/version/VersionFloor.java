@@ -12,7 +12,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.NewcomerCheck;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +36,7 @@ public final class VersionFloor implements NewcomerCheck {
 
     private final Version own;
     private final DataDirectory directory;
-    private final Replica<?, ?> replica;
+    private final Supplier<Membership> membership;
     private final VersionCall calls;
     private final World.Worker worker;
 
@@ -46,10 +47,14 @@ public final class VersionFloor implements NewcomerCheck {
     private final Map<Version, CompletableFuture<VersionCall.Answer>> writes = new ConcurrentHashMap<>();
 
     public VersionFloor(
-            Version own, DataDirectory directory, Replica<?, ?> replica, VersionCall calls, World.Worker worker) {
+            Version own,
+            DataDirectory directory,
+            Supplier<Membership> membership,
+            VersionCall calls,
+            World.Worker worker) {
         this.own = own;
         this.directory = directory;
-        this.replica = replica;
+        this.membership = membership;
         this.calls = calls;
         this.worker = worker;
     }
@@ -147,7 +152,7 @@ public final class VersionFloor implements NewcomerCheck {
                     additions.decrementAndGet();
                     reply.failed(failure);
                 });
-        Version floor = directory.member().floor().max(replica.required());
+        Version floor = directory.member().floor().max(membership.get().table().required());
         if (floor.isNone()) {
             change.accept(counted);
             return;

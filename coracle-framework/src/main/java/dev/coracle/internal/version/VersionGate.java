@@ -24,7 +24,7 @@ public final class VersionGate {
     private final Route route;
     private final RequireVersionTask.Leader leader;
     private final LongSupplier clusterId;
-    private final @Nullable MemberVersions members;
+    private final @Nullable GroupVersions members;
 
     /** A requirement that a leader has confirmed. It never falls, but a restored cluster may have a lower one. */
     private record Confirmed(long clusterId, Version version) {}
@@ -32,14 +32,14 @@ public final class VersionGate {
     private volatile Confirmed confirmed = new Confirmed(0, Version.NONE);
 
     private VersionGate(
-            Route route, RequireVersionTask.Leader leader, LongSupplier clusterId, @Nullable MemberVersions members) {
+            Route route, RequireVersionTask.Leader leader, LongSupplier clusterId, @Nullable GroupVersions members) {
         this.route = route;
         this.leader = leader;
         this.clusterId = clusterId;
         this.members = members;
     }
 
-    public static VersionGate ofMember(Route route, VersionRaise raise, MemberVersions members) {
+    public static VersionGate ofMember(Route route, RequireVersionTask.Leader raise, GroupVersions members) {
         return new VersionGate(route, raise, () -> 0, members);
     }
 

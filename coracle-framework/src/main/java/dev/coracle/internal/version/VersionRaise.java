@@ -55,7 +55,7 @@ public final class VersionRaise implements RequireVersionTask.Leader {
 
     @Override
     public void require(Version needed, TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        if (local.file().dialect() != Dialect.NATIVE) {
+        if (local.identity().dialect() != Dialect.NATIVE) {
             reply.failed(Replies.refused("the command needs " + needed
                     + ", and a cluster of raft-rs's dialect cannot require versions: do not set commandVersion"));
             return;

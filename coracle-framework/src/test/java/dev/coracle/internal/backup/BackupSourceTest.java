@@ -8,8 +8,8 @@ import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.member.Engine;
-import dev.coracle.internal.member.Engines;
+import dev.coracle.internal.host.Hosts;
+import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.FileSnapshotStore;
 import java.nio.file.Path;
@@ -26,19 +26,24 @@ class BackupSourceTest {
         try (Cluster cluster = new Cluster(root)) {
             Raft<String, Long, Journal> raft = cluster.start("a");
             long index = raft.proposeWithIndex("one").join().index();
-            Engine<?, ?, ?> engine = Internals.engine(raft);
+            GroupEngine<?, ?, ?> engine = Internals.engine(raft);
             AtomicBoolean purged = new AtomicBoolean(true);
             BackupSource.Opener opener = snapshot -> {
                 if (purged.getAndSet(false)) {
                     throw new StorageException("no such snapshot");
                 }
                 return FileSnapshotStore.forReading(
-                                World.real().disk(), Engines.directory(raft).snapshots(), 0)
+                                World.real().disk(), Hosts.directory(raft).snapshots(), 0)
                         .open(0, snapshot.id());
             };
             World.Worker worker = World.real().threads().worker("test");
             try (BackupSource source = new BackupSource(
-                    engine.snapshots(), opener, engine::file, World.real().clock(), worker)) {
+                    engine.snapshots(),
+                    opener,
+                    engine.context().identity(),
+                    engine.context().contacts()::ownAddress,
+                    World.real().clock(),
+                    worker)) {
                 CompletableFuture<BackupSource.Opened> opened = new CompletableFuture<>();
                 source.open(
                         engine.requests().deadline(Cluster.PATIENCE),

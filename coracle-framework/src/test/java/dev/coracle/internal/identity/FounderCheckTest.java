@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
-import dev.coracle.Internals;
 import dev.coracle.Journal;
 import dev.coracle.Member;
 import dev.coracle.Raft;
@@ -15,6 +14,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
+import dev.coracle.internal.host.Hosts;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.transport.grpc.Handshake;
@@ -103,8 +103,7 @@ class FounderCheckTest {
                 builder -> (listed ? builder.members(alone) : builder).raftAddress(address);
         cluster.start("a", asEver);
         cluster.start("b", builder -> builder.join(address));
-        String first =
-                Long.toHexString(Internals.engine(cluster.get("a")).file().clusterId());
+        String first = Long.toHexString(cluster.get("a").clusterId());
         cluster.stop("b");
         cluster.stop("a");
         empty("a");
@@ -138,7 +137,7 @@ class FounderCheckTest {
         CompletableFuture<StopReason> stopped = new CompletableFuture<>();
         FounderCheck check = new FounderCheck(
                 settings,
-                Engines.directory(raft),
+                Hosts.directory(raft),
                 World.real().clock(),
                 Engines.worker(raft),
                 replayed::get,

@@ -3,7 +3,6 @@ package dev.coracle.internal.member;
 import dev.coracle.Internals;
 import dev.coracle.Raft;
 import dev.coracle.World;
-import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Lifecycle;
 
 /** Shows tests in other packages the resources of a member. */
@@ -12,10 +11,6 @@ public final class Engines {
 
     public static World.Worker worker(Raft<?, ?, ?> raft) {
         return Internals.engine(raft).resources().worker;
-    }
-
-    public static DataDirectory directory(Raft<?, ?, ?> raft) {
-        return Internals.engine(raft).resources().directory;
     }
 
     public static Lifecycle lifecycle(Raft<?, ?, ?> raft) {

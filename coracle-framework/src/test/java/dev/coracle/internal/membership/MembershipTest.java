@@ -29,7 +29,6 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.node.Disk;
 import dev.coracle.node.Failure;
@@ -688,8 +687,7 @@ class MembershipTest {
         Raft<String, Long, Journal> stranger = cluster.start("s", builder -> builder.clusterName("other"));
         World world = World.real();
         try (World.Worker worker = world.threads().worker("test");
-                GrpcClient client = GrpcClient.open(
-                        Internals.engine(first).file().clusterId(), InsecureChannelCredentials.create())) {
+                GrpcClient client = GrpcClient.open(first.clusterId(), InsecureChannelCredentials.create())) {
             LeaderTask<Ticket> task = new ReserveIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());

@@ -384,7 +384,7 @@ final class HarnessBugs {
             new Mutant(
                     "a founder that is listed alone derives the same cluster id again",
                     WHO,
-                    "internal/member/DirectorySetup.java",
+                    "internal/host/DirectorySetup.java",
                     "first.size() == 1 ? ClusterIds.founded(",
                     "first.isEmpty() ? ClusterIds.founded("),
             new Mutant(

@@ -5,35 +5,44 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.Route;
+import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.ActivityCounters;
 import dev.coracle.node.Clock;
+import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.RoleName;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Forwards role and leader changes from the node's loop to the components that depend on them. */
-final class LeaderObserver implements RaftObserver {
+/** Forwards a group's changes of role, leader and membership to the components that depend on them. */
+public final class GroupObserver implements RaftObserver {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final NodeSlot node;
     private final ActivityCounters counters;
-    private final MembershipProtocol protocol;
+    private final Supplier<MembershipProtocol> protocol;
     private final Route route;
     private final QueryRunner<?, ?> queries;
+    private final PendingJoiners joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
     private final Clock clock;
 
-    LeaderObserver(
+    /** The last applied configuration. Applier thread only. */
+    private ConfState configuration = Membership.NONE.configuration();
+
+    GroupObserver(
             NodeSlot node,
             ActivityCounters counters,
-            MembershipProtocol protocol,
+            Supplier<MembershipProtocol> protocol,
             Route route,
             QueryRunner<?, ?> queries,
+            PendingJoiners joiners,
             ListenerNotifier listeners,
             World.Worker worker,
             Clock clock) {
@@ -42,6 +51,7 @@ final class LeaderObserver implements RaftObserver {
         this.protocol = protocol;
         this.route = route;
         this.queries = queries;
+        this.joiners = joiners;
         this.listeners = listeners;
         this.worker = worker;
         this.clock = clock;
@@ -71,10 +81,21 @@ final class LeaderObserver implements RaftObserver {
             }
             listeners.leaderChanged(node, leader, term);
             if (leader != RawNode.NONE) {
-                protocol.leaderChanged();
+                protocol.get().leaderChanged();
                 route.wakeAll();
-                protocol.announce();
+                protocol.get().announce();
             }
         });
+    }
+
+    /** Called on the applier thread with each applied membership. */
+    public void onMembership(Membership current) {
+        if (!current.configuration().equals(configuration)) {
+            configuration = current.configuration();
+            LOG.info("{}: members: {}", Ids.nameOf(node.id()), current.text());
+        }
+        joiners.membershipChanged(configuration);
+        protocol.get().membershipChanged();
+        listeners.changed();
     }
 }

@@ -1,4 +1,4 @@
-package dev.coracle.internal.directory;
+package dev.coracle.internal.host;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.LogStoreFactory;
@@ -7,6 +7,11 @@ import dev.coracle.World;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.ShapeFile;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.node.LogStore;
@@ -14,29 +19,14 @@ import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.EntryId;
-import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
+import java.util.concurrent.CompletableFuture;
 
-/**
- * A member's snapshot store and log. The log is opened only once the member is allowed to run.
- *
- * @param snapshots as the node reads and writes them
- * @param streams the same as they are sent, received and backed up
- * @param machine what writes and restores them
- * @param ending ends changes of checkpoints, before the directory is unlocked
- */
-public record Stores(
-        SnapshotStore snapshots, SnapshotStore streams, MachineSnapshots machine, LogOpener log, AutoCloseable ending) {
-    /** Opens the log. Called once. */
-    public interface LogOpener {
-        LogStore open() throws StorageException;
-    }
-
-    private static final long GROUP = 0;
-
+/** The storage of the root group: the data directory itself. */
+record DirectoryStorage(Settings<?, ?, ?> settings, World world, DataDirectory directory, ShapeFile shape)
+        implements GroupStorage {
     /** The capacity of an in-memory log, as a multiple of the size that the node retains. */
     private static final int MEMORY_CAPACITY_FACTOR = 4;
 
@@ -45,26 +35,15 @@ public record Stores(
 
     private static final long MAX_BYTES = 1L << 50;
 
-    /**
-     * Opens the snapshots, and prepares the log.
-     *
-     * @param machine takes and restores snapshots, unless the machine of the settings is on disk
-     * @param member used only if it is
-     */
-    public static Stores open(
-            Settings<?, ?, ?> settings,
-            World world,
-            DataDirectory directory,
-            StateMachine<?, ?> machine,
-            DiskMachine.Surroundings member)
-            throws StorageException {
+    @Override
+    public Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException {
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
             long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
             return ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
         }
-        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
-        LogOpener log = logOpener(settings, world, directory, snapshots);
+        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), Stores.GROUP);
+        Stores.LogOpener log = logOpener(snapshots);
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
             return ofStreams(snapshots, machine, log);
         }
@@ -83,12 +62,11 @@ public record Stores(
                 checkpoints);
     }
 
-    private static Stores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
+    private static Stores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, Stores.LogOpener log) {
         return new Stores(snapshots, snapshots, MachineSnapshots.ofStreams(machine), log, () -> {});
     }
 
-    private static LogOpener logOpener(
-            Settings<?, ?, ?> settings, World world, DataDirectory directory, FileSnapshotStore snapshots) {
+    private Stores.LogOpener logOpener(FileSnapshotStore snapshots) {
         LogStoreFactory factory = settings.logStore;
         if (factory == null) {
             WalOptions options = WalOptions.DEFAULTS
@@ -103,14 +81,49 @@ public record Stores(
         };
     }
 
-    /** Deletes all snapshots, with their checkpoints. */
-    public void deleteSnapshots() throws StorageException {
-        for (EntryId id : snapshots.list(GROUP)) {
-            snapshots.delete(GROUP, id);
+    @Override
+    public void markRunning(Stores stores, long term) throws StorageException {
+        shape.store();
+        ClusterFile.State state = directory.member().state();
+        if (state == ClusterFile.State.NEW) {
+            // From now on the node may vote, so an empty log must never again be mistaken for a new one.
+            directory.change(known ->
+                    known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
+        }
+        if (state == ClusterFile.State.JOINING && term == 0 && !directory.inheritedSnapshot()) {
+            // A node without a term keeps its snapshots, because its log may have been lost. This one has never been a
+            // member, so it can only have an unrecorded copy of a leader's, which takes the room for the next transfer.
+            stores.deleteSnapshots();
         }
     }
 
-    public SnapshotStore.Source openSnapshot(SnapshotMetadata snapshot) throws StorageException {
-        return streams.open(GROUP, snapshot.id());
+    @Override
+    public boolean awaitsVote() {
+        return directory.awaitsVote();
+    }
+
+    @Override
+    public void markPromoted() throws StorageException {
+        directory.setAwaitsVote(false);
+    }
+
+    @Override
+    public void markLeft() throws StorageException {
+        directory.change(file -> file.withState(ClusterFile.State.LEFT));
+    }
+
+    @Override
+    public void onUndecodableData() {
+        shape.onUndecodableData();
+    }
+
+    @Override
+    public void keepLockedUntil(CompletableFuture<?> released) {
+        directory.keepLockedUntil(released);
+    }
+
+    @Override
+    public long usableBytes() {
+        return directory.usableBytes();
     }
 }

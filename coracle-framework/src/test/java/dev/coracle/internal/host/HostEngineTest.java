@@ -1,4 +1,4 @@
-package dev.coracle.internal.member;
+package dev.coracle.internal.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Failures and calls that reach a member in the middle of its start. */
-class EngineTest {
+class HostEngineTest {
     @TempDir
     Path directory;
 

@@ -1,4 +1,4 @@
-package dev.coracle.internal.member;
+package dev.coracle.internal.host;
 
 import dev.coracle.Caller;
 import dev.coracle.Member;

@@ -1,4 +1,4 @@
-package dev.coracle.internal.member;
+package dev.coracle.internal.host;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;

@@ -1,37 +1,27 @@
-package dev.coracle.internal.member;
+package dev.coracle.internal.host;
 
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.IdentityCheck;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.NodeStart;
 import dev.coracle.internal.membership.JoinTask;
-import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.RootProtocol;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.world.Waits;
-import dev.coracle.node.Failure;
-import dev.coracle.node.NodeView;
-import dev.coracle.node.RaftNode;
-import dev.coracle.node.Reply;
-import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.RawNode;
-import dev.coracle.raft.RoleName;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -46,17 +36,12 @@ import org.slf4j.LoggerFactory;
 final class MemberStart {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** How many times the intended first leader tries to campaign, at ten attempts per tick. */
-    private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
-
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final NodeRunner runner;
+    private final NodeStart nodeStart;
     private final NodeSlot node;
-    private final Replica<?, ?> replica;
-    private final MachineUse<?, ?> machine;
     private final MemberView members;
-    private final MembershipProtocol protocol;
+    private final RootProtocol protocol;
     private final CompletableFuture<Done> membershipApplied;
     private final Lifecycle lifecycle;
     private final Caller caller;
@@ -65,16 +50,11 @@ final class MemberStart {
     private final World.Threads threads;
     private final DataDirectory directory;
 
-    /** Completes when the applier has restored the newest snapshot, if there is one. */
-    private final CompletableFuture<Done> restored = new CompletableFuture<>();
-
     MemberStart(
-            NodeRunner runner,
+            NodeStart nodeStart,
             NodeSlot node,
-            Replica<?, ?> replica,
-            MachineUse<?, ?> machine,
             MemberView members,
-            MembershipProtocol protocol,
+            RootProtocol protocol,
             CompletableFuture<Done> membershipApplied,
             Lifecycle lifecycle,
             Caller caller,
@@ -82,10 +62,8 @@ final class MemberStart {
             Timing timing,
             World.Threads threads,
             DataDirectory directory) {
-        this.runner = runner;
+        this.nodeStart = nodeStart;
         this.node = node;
-        this.replica = replica;
-        this.machine = machine;
         this.members = members;
         this.protocol = protocol;
         this.membershipApplied = membershipApplied;
@@ -110,7 +88,7 @@ final class MemberStart {
             runConfirmed(file);
         } else {
             run();
-            awaitRestored();
+            nodeStart.awaitRestored();
         }
         if (directory.member().state() == ClusterFile.State.JOINING) {
             join(settings, deadlineNanos);
@@ -131,10 +109,10 @@ final class MemberStart {
         });
         // A stop closes the worker, after which the round would never finish.
         Waits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
-        requireRunning();
+        nodeStart.requireRunning();
         if (check.confirmed().isDone()) {
             await(running);
-            awaitRestored();
+            nodeStart.awaitRestored();
         } else {
             LOG.info("{}: {}", Ids.nameOf(file.id()), check.progress());
             var unused = running.whenComplete((done, failure) -> {
@@ -144,43 +122,6 @@ final class MemberStart {
                 }
             });
         }
-    }
-
-    /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */
-    private void awaitRestored() throws StartException, StorageException {
-        Waits.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
-        requireRunning();
-    }
-
-    private void watchRestore() {
-        Objects.requireNonNull(node.get()).staleRead(timing.nanoTime() + Long.MAX_VALUE / 2, new Reply<>() {
-            @Override
-            public void done(Long index) {
-                machine.saveInitialState();
-                restored.complete(Done.DONE);
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                // Without a deadline, the read fails only if the node stops, which is reported separately.
-            }
-        });
-    }
-
-    /** Throws the reason if the node stopped during the start. */
-    private void requireRunning() throws StartException, StorageException {
-        StopReason reason = lifecycle.stopReason();
-        if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
-            // Removal while the member was down does not fail the start, however early it is reported.
-            return;
-        }
-        if (reason.cause() instanceof RestoreException failure) {
-            throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
-        }
-        if (reason.cause() instanceof StorageException storage) {
-            throw storage;
-        }
-        throw Waits.stoppedDuringStart(reason);
     }
 
     private void run() throws StorageException, StartException {
@@ -193,11 +134,7 @@ final class MemberStart {
                             + " the kind of log that it had before; or remove the node from its cluster and let it"
                             + " join again with an empty directory");
         }
-        runner.run();
-        watchRestore();
-        if (leadsFirst(file, fresh)) {
-            worker.execute(() -> campaign(MAX_CAMPAIGN_ATTEMPTS));
-        }
+        nodeStart.run(leadsFirst(file, fresh));
         protocol.start();
     }
 
@@ -208,24 +145,6 @@ final class MemberStart {
         boolean chosen = file.firstMembers().stream()
                 .anyMatch(first -> first.id() == file.id() && first.role() == Member.Role.LEADER);
         return alone || (fresh && chosen);
-    }
-
-    /** Campaigns before the election timeout. Retries, since the core refuses until the membership is applied. */
-    private void campaign(int attemptsLeft) {
-        RaftNode running = node.get();
-        if (running == null || node.hasStopped() || attemptsLeft == 0) {
-            return;
-        }
-        NodeView view = running.view();
-        if (view.leader() == RawNode.NONE && view.role() == RoleName.FOLLOWER) {
-            long tickNanos = timing.tickNanos();
-            boolean knowsMembers =
-                    view.applied() > 0 || replica.membership().table().member(node.id()) != null;
-            if (knowsMembers && view.applied() >= view.commit()) {
-                running.campaign(timing.nanoTime() + tickNanos, Replies.ignored());
-            }
-            worker.schedule(() -> campaign(attemptsLeft - 1), Math.max(1, tickNanos / 10));
-        }
     }
 
     /**
@@ -254,7 +173,7 @@ final class MemberStart {
         LOG.info("{} has joined", Ids.nameOf(node.id()));
         awaitUntil(membershipApplied, deadlineNanos);
         awaitUntil(protocol.promoted(), deadlineNanos);
-        requireRunning();
+        nodeStart.requireRunning();
     }
 
     /** Whether the cluster has no leader, or its leader does not reach this member, whose name may not resolve yet. */

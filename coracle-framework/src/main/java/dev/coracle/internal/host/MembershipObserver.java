@@ -1,28 +1,23 @@
-package dev.coracle.internal.member;
+package dev.coracle.internal.host;
 
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.Endpoint;
-import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.member.GroupObserver;
 import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.RootProtocol;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.version.VersionFloor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Forwards each applied membership to the components that depend on it. Runs on the applier thread. */
+/** Forwards each applied membership of the root group to the host's components and to the group. Runs on the applier thread. */
 final class MembershipObserver {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-
     private final long id;
     private final Contacts contacts;
     private final Endpoint network;
-    private final MembershipProtocol protocol;
+    private final RootProtocol protocol;
     private final MembershipRecorder recorder;
     private final VersionFloor floor;
-    private final ListenerNotifier listeners;
+    private final GroupObserver group;
 
     /** The last applied membership. */
     private Membership last = Membership.NONE;
@@ -31,23 +26,22 @@ final class MembershipObserver {
             long id,
             Contacts contacts,
             Endpoint network,
-            MembershipProtocol protocol,
+            RootProtocol protocol,
             MembershipRecorder recorder,
             VersionFloor floor,
-            ListenerNotifier listeners) {
+            GroupObserver group) {
         this.id = id;
         this.contacts = contacts;
         this.network = network;
         this.protocol = protocol;
         this.recorder = recorder;
         this.floor = floor;
-        this.listeners = listeners;
+        this.group = group;
     }
 
     void onMembership(Membership current) {
         floor.onRequired(current.table().required());
         MemberTable before = last.table();
-        boolean changed = !current.configuration().equals(last.configuration());
         last = current;
 
         current.table().members().forEach((other, known) -> {
@@ -63,12 +57,7 @@ final class MembershipObserver {
                 network.transport().removePeer(other);
             }
         }
-        if (changed) {
-            LOG.info("{}: members: {}", Ids.nameOf(id), current.text());
-        }
-        contacts.membershipChanged(current.configuration());
-        protocol.membershipChanged();
-        listeners.changed();
+        group.onMembership(current);
         if (current.table().member(id) != null || current.table().removed().contains(id)) {
             recorder.persistSoon(protocol);
         }

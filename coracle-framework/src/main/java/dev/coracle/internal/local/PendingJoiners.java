@@ -1,0 +1,39 @@
+package dev.coracle.internal.local;
+
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** The learners that asked to become voters while this member was the leader. Thread-safe. */
+public final class PendingJoiners {
+    /** A joiner that awaits promotion and is unreachable for this long is assumed to have given up. */
+    private static final long JOINER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final GroupContacts contacts;
+    private final Set<Long> awaitingVote = ConcurrentHashMap.newKeySet();
+
+    public PendingJoiners(GroupContacts contacts) {
+        this.contacts = contacts;
+    }
+
+    /** Records that a learner awaits promotion to voter. */
+    public void markAwaitingPromotion(long id) {
+        awaitingVote.add(id);
+    }
+
+    /** Stops tracking promoted joiners, so that they do not count as joiners if they are demoted later. */
+    public void membershipChanged(ConfState configuration) {
+        awaitingVote.removeIf(configuration.voters()::contains);
+    }
+
+    /** The learners that still await promotion and have been unreachable for a minute. */
+    public List<Long> abandonedJoiners(ConfState configuration) {
+        awaitingVote.removeIf(id -> !configuration.learners().contains(id));
+        return awaitingVote.stream()
+                .filter(id -> contacts.silentNanos(id) >= JOINER_TIMEOUT_NANOS)
+                .sorted(Long::compareUnsigned)
+                .toList();
+    }
+}

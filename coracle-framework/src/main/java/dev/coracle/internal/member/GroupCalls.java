@@ -1,0 +1,126 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.verify.LocalDigest;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.function.Consumer;
+
+/** Routes each incoming call that concerns a group to the component that handles it. */
+public final class GroupCalls {
+    private final GroupIdentity identity;
+    private final NodeSlot node;
+    private final MemberView view;
+    private final TaskHandler<?, ?> tasks;
+    private final LocalStatus localStatus;
+    private final SnapshotTaker snapshots;
+    private final LocalDigest digest;
+    private final World.Worker worker;
+    private final Timing timing;
+
+    GroupCalls(
+            GroupIdentity identity,
+            NodeSlot node,
+            MemberView view,
+            TaskHandler<?, ?> tasks,
+            LocalStatus localStatus,
+            SnapshotTaker snapshots,
+            LocalDigest digest,
+            World.Worker worker,
+            Timing timing) {
+        this.identity = identity;
+        this.node = node;
+        this.view = view;
+        this.tasks = tasks;
+        this.localStatus = localStatus;
+        this.snapshots = snapshots;
+        this.digest = digest;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Handles a call. If it throws, the call has not been answered. */
+    public void handle(long from, int kind, byte[] request, Responder responder) throws MalformedException {
+        ByteReader in = new ByteReader(request);
+        switch (kind) {
+            case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), readDeadline(in), responder);
+            case CallKind.MEMBERS -> members(responder);
+            case CallKind.STATUS ->
+                localStatus.status(
+                        timing.requestDeadlineNanos(),
+                        orRefusal(
+                                responder,
+                                status -> worker.execute(
+                                        () -> responder.answer(StatusCall.encode(localStatus.report(status))))));
+            case CallKind.SNAPSHOT -> snapshot(readDeadline(in), responder);
+            case CallKind.DIGEST -> responder.answer(digest.handle(request));
+            case CallKind.TRY_PIN ->
+                node.readAt(0, readDeadline(in), orRefusal(responder, applied -> {
+                    if (!digest.tryPin(() -> responder.answer(new byte[0]))) {
+                        responder.refuse(Ids.nameOf(node.id()) + " is writing a snapshot");
+                    }
+                }));
+            default -> tasks.handle(from, kind, in, responder);
+        }
+    }
+
+    private void members(Responder responder) {
+        if (identity.dialect() != Dialect.NATIVE) {
+            responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
+            return;
+        }
+        MemberList list = new MemberList(
+                node.leader(),
+                view.members(),
+                new ClusterIdentity(identity.clusterId(), identity.clusterName()),
+                tasks.wrapsResults(),
+                identity.kind(),
+                node.term(),
+                tasks.slowQuery(),
+                digest.isPinning());
+        responder.answer(list.encode());
+    }
+
+    private void awaitApplied(long index, long deadlineNanos, Responder responder) {
+        node.readAt(
+                index,
+                deadlineNanos,
+                Replies.of(
+                        applied -> responder.answer(new byte[0]),
+                        failure -> responder.unknown(
+                                Ids.nameOf(node.id()) + " has not applied " + index + ": " + failure.text())));
+    }
+
+    private void snapshot(long deadlineNanos, Responder responder) {
+        snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
+            // The flag distinguishes this reply from an older member's.
+            responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
+        }));
+    }
+
+    private long readDeadline(ByteReader in) throws MalformedException {
+        long leftNanos = in.int64("leftNanos");
+        ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
+        return timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS);
+    }
+
+    private static <T> Reply<T> orRefusal(Responder responder, Consumer<T> next) {
+        return Replies.of(next, failure -> responder.refuse(failure.text()));
+    }
+}

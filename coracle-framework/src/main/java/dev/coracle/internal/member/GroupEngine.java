@@ -1,0 +1,391 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.WarningSource;
+import dev.coracle.World;
+import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.local.Stores;
+import dev.coracle.internal.membership.Departure;
+import dev.coracle.internal.membership.Leadership;
+import dev.coracle.internal.membership.Promotion;
+import dev.coracle.internal.read.Reads;
+import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.EntryName;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.status.ActivityCounters;
+import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.internal.status.TransferTracker;
+import dev.coracle.internal.verify.LocalDigest;
+import dev.coracle.internal.verify.Verifier;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.StorageException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles and stops one member of a group. Components get their collaborators here and never see the engine. The host
+ * starts it: it calls {@link #prepare}, gives the {@link #replica} its first membership, and runs the {@link NodeStart}.
+ */
+public final class GroupEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final Settings<C, R, S> settings;
+    private final MemberResources resources;
+    private final NodeSlot node;
+    private final GroupContext context;
+
+    private final MachineUse<C, R> machine;
+    private final Stores stores;
+    private final TransferTracker transfers;
+    private final Replica<C, R> replica;
+    private final MemberView view;
+    private final PendingJoiners joiners;
+
+    private final MemberRoute route;
+    private final PendingRequests requests;
+    private final VersionGate gate;
+    private final CommandSender<C, R> commands;
+    private final QueryRunner<C, R> queries;
+    private final Reads<S> reads;
+
+    private final Leadership leadership;
+    private final Departure departure;
+    private final LocalStatus status;
+    private final ReportCollector reports;
+    private final SnapshotTaker snapshots;
+    private final BackupSource backups;
+    private final LocalDigest digest;
+
+    private final GroupCalls calls;
+    private final GroupObserver observer;
+
+    /** Built at its first use. None of its parts changes, so threads that race build equal ones. */
+    private volatile @Nullable TaskContext taskContext;
+
+    /** Opens the snapshots and assembles the components. Nothing runs yet. */
+    public GroupEngine(Settings<C, R, S> settings, MemberResources resources, NodeSlot node, GroupContext context)
+            throws StorageException {
+        this.settings = settings;
+        this.resources = resources;
+        this.node = node;
+        this.context = context;
+        Lifecycle lifecycle = resources.lifecycle;
+        World.Threads threads = resources.threads;
+        World.Worker worker = resources.worker;
+        RequestTimer timer = resources.timer;
+        Timing timing = resources.timing;
+        GroupContacts contacts = context.contacts();
+        ActivityCounters counters = new ActivityCounters();
+
+        machine = new MachineUse<>(settings.machine, settings.applied);
+        DiskPeers others = new DiskPeers(node, context.versions(), this::reports, timing);
+        DiskMachine.Surroundings surroundings =
+                new DiskMachine.Surroundings(lifecycle::fail, resources.backupWorker, timing.electionNanos(), others);
+        stores = context.storage().open(machine, surroundings);
+        transfers = new TransferTracker(stores.streams());
+        replica = newReplica(context.dialect().format());
+        view = new MemberView(node, replica, contacts);
+        joiners = new PendingJoiners(contacts);
+
+        route = new MemberRoute(
+                node, this::taskContext, context.dialect().foreignLeaders(), timer, timing, threads.dependents());
+        requests = new PendingRequests(
+                new MemberOrigin(route, resources.callbacks, node, view, counters),
+                settings.maxPendingBytes,
+                settings.requestTimeout);
+        gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
+        commands = newCommands();
+        queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
+        reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
+
+        leadership = new Leadership(node, replica, this::taskContext, threads, timing);
+        departure = new Departure(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
+        status = newStatus(counters);
+        reports = new ReportCollector(status, context.caller(), worker, timer, timing);
+        snapshots = new SnapshotTaker(
+                this::taskContext, view::members, route, settings.requestTimeout, timing.electionNanos());
+        backups = new BackupSource(
+                snapshots,
+                stores::openSnapshot,
+                context.identity(),
+                contacts::ownAddress,
+                timing.clock(),
+                resources.backupWorker);
+        digest = new LocalDigest(
+                node.id(),
+                replica::pinDigest,
+                replica.pinPermit(),
+                replica::membership,
+                replica.tracker(),
+                threads.worker("coracle-verify-" + Long.toUnsignedString(node.id())),
+                timing);
+        replica.onMark(digest::onMark);
+
+        TaskHandler<C, R> tasks =
+                new TaskHandler<>(settings, replica.format(), node, this::taskContext, route, gate, queries);
+        calls = new GroupCalls(context.identity(), node, view, tasks, status, snapshots, digest, worker, timing);
+        observer = new GroupObserver(
+                node,
+                counters,
+                context::protocol,
+                route,
+                queries,
+                joiners,
+                resources.listeners,
+                worker,
+                timing.clock());
+    }
+
+    private Replica<C, R> newReplica(LogFormat format) {
+        Function<? super S, String> stateText = settings.snapshotFormatter;
+        return new Replica<>(
+                machine,
+                stores.machine(),
+                settings.commands,
+                settings.results,
+                settings.formatter,
+                stateText == null ? null : () -> stateText.apply(settings.machine),
+                format,
+                settings.olderMembers);
+    }
+
+    private CommandSender<C, R> newCommands() {
+        // The log index distinguishes the sessions of one cluster, so the nonce only has to differ between clusters.
+        // The incarnation is not enough: a new cluster created from this directory keeps it.
+        long nonce = context.identity().incarnation() ^ context.identity().clusterId();
+        return new CommandSender<>(
+                new CommandSender.Options<>(
+                        settings.commands,
+                        settings.results,
+                        settings.commandCheck,
+                        settings::neededBy,
+                        replica.format(),
+                        () -> nonce,
+                        settings.maxEntryBytes,
+                        settings::name),
+                requests,
+                gate);
+    }
+
+    private LocalStatus newStatus(ActivityCounters counters) {
+        WarningSource machineStatus = settings.machine instanceof WarningSource source ? source : List::of;
+        return new LocalStatus(
+                node,
+                view,
+                context.storage(),
+                context.contacts(),
+                counters,
+                transfers,
+                List.of(
+                        context::identityWarnings,
+                        replica.skips()::warnings,
+                        replica.snapshotGuard()::warnings,
+                        () -> context.protocol().warnings(),
+                        context::certificateWarnings,
+                        machineStatus::warnings),
+                machineStatus::usage,
+                resources.threads.heap(),
+                replica::sessionBytes,
+                resources.timing,
+                settings.version());
+    }
+
+    /** The context for leader tasks; null until the node runs. */
+    private @Nullable TaskContext taskContext() {
+        TaskContext known = taskContext;
+        if (known != null) {
+            return known;
+        }
+        RaftNode running = node.get();
+        if (running == null) {
+            return null;
+        }
+        taskContext = new TaskContext(
+                running,
+                replica,
+                context.dialect().leaderRules(),
+                context.newcomers(),
+                context.identity(),
+                context.caller(),
+                context.contacts(),
+                joiners,
+                resources.timing.clock(),
+                resources.timer,
+                resources.timing.electionNanos());
+        return taskContext;
+    }
+
+    /** Creates the promotion, which first asks for the vote {@code delayNanos} after this member has become a learner. */
+    public Promotion newPromotion(long delayNanos) {
+        return new Promotion(
+                node,
+                replica,
+                route,
+                resources.lifecycle,
+                resources.worker,
+                resources.timing,
+                context.storage(),
+                context.contacts(),
+                delayNanos);
+    }
+
+    /** Sets the order of the shutdown, and returns what starts the node. Called once, before any call can arrive. */
+    public NodeStart prepare() throws StartException {
+        Lifecycle lifecycle = resources.lifecycle;
+        Timing timing = resources.timing;
+        resources.listeners.watch(view);
+        NodeRunner runner = new NodeRunner(
+                settings,
+                context,
+                stores,
+                replica,
+                machine,
+                node,
+                observer,
+                lifecycle,
+                resources.threads,
+                timing.clock());
+        resources.closeAtStop(
+                node.id(),
+                List.of(
+                        queries::onLeadershipLost,
+                        stores.ending(),
+                        runner::closeAgents,
+                        context::disconnect,
+                        runner::closeLog,
+                        this::failParkedRequests,
+                        resources.worker,
+                        backups,
+                        context::closeBackups,
+                        digest::close,
+                        runner::releaseMachine));
+        for (EntryName entry : settings.skippedEntries) {
+            replica.skips()
+                    .add(settings.name("skipEntry"), entry, context.identity().clusterId());
+        }
+        return new NodeStart(runner, node, replica, machine, lifecycle, resources.worker, timing, resources.threads);
+    }
+
+    private void failParkedRequests() {
+        route.parked().forEach(attempt -> resources.closeQuietly(() -> attempt.stop(route.notRunning())));
+    }
+
+    /** Hands leadership over, stops the member, and waits until it is down. */
+    public void close() {
+        leadership.handOver();
+        resources.close("it was closed");
+    }
+
+    public void awaitStopped() {
+        resources.awaitStopped();
+    }
+
+    public CompletableFuture<StopReason> stopped() {
+        return resources.stoppedForApplication;
+    }
+
+    public Verifier newVerifier(long deadlineNanos) {
+        return new Verifier(requests, context.caller(), digest, 0, deadlineNanos);
+    }
+
+    public CallbackDispatcher callbacks() {
+        return resources.callbacks;
+    }
+
+    public GroupContext context() {
+        return context;
+    }
+
+    public NodeSlot node() {
+        return node;
+    }
+
+    public TransferTracker transfers() {
+        return transfers;
+    }
+
+    public Replica<C, R> replica() {
+        return replica;
+    }
+
+    public MemberView view() {
+        return view;
+    }
+
+    public MemberRoute route() {
+        return route;
+    }
+
+    public PendingRequests requests() {
+        return requests;
+    }
+
+    public VersionGate gate() {
+        return gate;
+    }
+
+    public CommandSender<C, R> commands() {
+        return commands;
+    }
+
+    public Reads<S> reads() {
+        return reads;
+    }
+
+    public Leadership leadership() {
+        return leadership;
+    }
+
+    public Departure departure() {
+        return departure;
+    }
+
+    public LocalStatus status() {
+        return status;
+    }
+
+    public ReportCollector reports() {
+        return reports;
+    }
+
+    public SnapshotTaker snapshots() {
+        return snapshots;
+    }
+
+    public BackupSource backups() {
+        return backups;
+    }
+
+    public GroupCalls calls() {
+        return calls;
+    }
+
+    public GroupObserver observer() {
+        return observer;
+    }
+
+    MemberResources resources() {
+        return resources;
+    }
+}

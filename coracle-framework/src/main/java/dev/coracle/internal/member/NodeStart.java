@@ -1,0 +1,128 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.Failure;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.node.RestoreException;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.RoleName;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** Starts a member's node, and tells whether that has succeeded. */
+public final class NodeStart {
+    /** How many times the intended first leader tries to campaign, at ten attempts per tick. */
+    private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
+
+    private final NodeRunner runner;
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final MachineUse<?, ?> machine;
+    private final Lifecycle lifecycle;
+    private final World.Worker worker;
+    private final Timing timing;
+    private final World.Threads threads;
+
+    /** Completes when the applier has restored the newest snapshot, if there is one. */
+    private final CompletableFuture<Done> restored = new CompletableFuture<>();
+
+    NodeStart(
+            NodeRunner runner,
+            NodeSlot node,
+            Replica<?, ?> replica,
+            MachineUse<?, ?> machine,
+            Lifecycle lifecycle,
+            World.Worker worker,
+            Timing timing,
+            World.Threads threads) {
+        this.runner = runner;
+        this.node = node;
+        this.replica = replica;
+        this.machine = machine;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+        this.timing = timing;
+        this.threads = threads;
+    }
+
+    /**
+     * Opens the log and starts the node. Called once.
+     *
+     * @param leadsFirst whether to campaign without waiting for the election timeout
+     */
+    public void run(boolean leadsFirst) throws StorageException, StartException {
+        runner.run();
+        watchRestore();
+        if (leadsFirst) {
+            worker.execute(() -> campaign(MAX_CAMPAIGN_ATTEMPTS));
+        }
+    }
+
+    private void watchRestore() {
+        Objects.requireNonNull(node.get()).staleRead(timing.nanoTime() + Long.MAX_VALUE / 2, new Reply<>() {
+            @Override
+            public void done(Long index) {
+                machine.saveInitialState();
+                restored.complete(Done.DONE);
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                // Without a deadline, the read fails only if the node stops, which is reported separately.
+            }
+        });
+    }
+
+    /** Campaigns before the election timeout. Retries, since the core refuses until the membership is applied. */
+    private void campaign(int attemptsLeft) {
+        RaftNode running = node.get();
+        if (running == null || node.hasStopped() || attemptsLeft == 0) {
+            return;
+        }
+        NodeView view = running.view();
+        if (view.leader() == RawNode.NONE && view.role() == RoleName.FOLLOWER) {
+            long tickNanos = timing.tickNanos();
+            boolean knowsMembers =
+                    view.applied() > 0 || replica.membership().table().member(node.id()) != null;
+            if (knowsMembers && view.applied() >= view.commit()) {
+                running.campaign(timing.nanoTime() + tickNanos, Replies.ignored());
+            }
+            worker.schedule(() -> campaign(attemptsLeft - 1), Math.max(1, tickNanos / 10));
+        }
+    }
+
+    /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */
+    public void awaitRestored() throws StartException, StorageException {
+        Waits.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
+        requireRunning();
+    }
+
+    /** Throws the reason if the node stopped during the start. */
+    public void requireRunning() throws StartException, StorageException {
+        StopReason reason = lifecycle.stopReason();
+        if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
+            // Removal while the member was down does not fail the start, however early it is reported.
+            return;
+        }
+        if (reason.cause() instanceof RestoreException failure) {
+            throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
+        }
+        if (reason.cause() instanceof StorageException storage) {
+            throw storage;
+        }
+        throw Waits.stoppedDuringStart(reason);
+    }
+}
