@@ -127,7 +127,7 @@ public abstract class Codec<T> {
      * @throws CodecException if they are none
      */
     public final T decode(byte[] bytes) throws CodecException {
-        return read(new ProtobufReader(bytes, 0, bytes.length));
+        return read(ProtobufReader.of(bytes, 0, bytes.length));
     }
 
     /**
@@ -137,7 +137,7 @@ public abstract class Codec<T> {
      */
     public final T decode(byte[] bytes, int offset, int length) throws CodecException {
         Objects.checkFromIndexSize(offset, length, bytes.length);
-        return read(new ProtobufReader(bytes, offset, length));
+        return read(ProtobufReader.of(bytes, offset, length));
     }
 
     /**
@@ -146,7 +146,7 @@ public abstract class Codec<T> {
      * @throws CodecException if they are none
      */
     public final T decode(ByteBuffer source) throws CodecException {
-        return read(new ProtobufReader(source));
+        return read(ProtobufReader.of(source));
     }
 
     /**

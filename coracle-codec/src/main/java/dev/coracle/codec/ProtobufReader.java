@@ -1,16 +1,14 @@
 package dev.coracle.codec;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.coracle.raft.Check;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads protobuf fields from bytes that nobody vouches for. A {@link Codec} calls {@link #next()} until it is 0 and
@@ -24,37 +22,53 @@ public final class ProtobufReader {
 
     private static final long HIGHEST_FIELD_NUMBER = (1 << 29) - 1;
 
-    private final CodedInputStream in;
+    private static final byte[] NO_BYTES = {};
 
-    /** The array that is read from {@link #offset} on; null for a buffer. */
-    private final byte @Nullable [] array;
+    private final byte[] array;
 
-    private final int offset;
+    /** Where the outermost message begins in the array. */
+    private final int start;
+
+    /** Whether the array may be shown to the caller of {@link #view}. */
+    private final boolean viewable;
+
+    // Invariant: start <= position <= limit <= array.length.
+    private int position;
+
+    /** Where the innermost message ends. */
+    private int limit;
+
     private int wireType;
 
-    ProtobufReader(byte[] bytes, int offset, int length) {
-        this(CodedInputStream.newInstance(bytes, offset, length), length, bytes, offset);
-    }
+    /** The last result of {@link #sharedBytes}. */
+    private byte[] shared = NO_BYTES;
 
-    ProtobufReader(ByteBuffer source) {
-        this(CodedInputStream.newInstance(source), source.remaining(), null, 0);
-    }
-
-    private ProtobufReader(CodedInputStream in, int length, byte @Nullable [] array, int offset) {
-        this.in = in;
+    private ProtobufReader(byte[] array, int start, int length, boolean viewable) {
         this.array = array;
-        this.offset = offset;
-        try {
-            // So that the number of bytes that are left is known at every depth.
-            in.pushLimit(length);
-        } catch (IOException e) {
-            throw Check.fail("%d bytes are not readable: %s", length, e.getMessage());
+        this.start = start;
+        this.viewable = viewable;
+        position = start;
+        limit = start + length;
+    }
+
+    static ProtobufReader of(byte[] bytes, int offset, int length) {
+        return new ProtobufReader(bytes, offset, length, true);
+    }
+
+    /** Reads the remaining bytes of a buffer, whose position stays. */
+    static ProtobufReader of(ByteBuffer source) {
+        if (source.hasArray()) {
+            return new ProtobufReader(
+                    source.array(), source.arrayOffset() + source.position(), source.remaining(), false);
         }
+        byte[] copy = new byte[source.remaining()];
+        source.get(source.position(), copy);
+        return of(copy, 0, copy.length);
     }
 
     /** The number of the next field, or 0 at the end of the message. */
     public int next() throws CodecException {
-        if (in.getBytesUntilLimit() == 0) {
+        if (position == limit) {
             return 0;
         }
         long tag = varint("tag");
@@ -118,25 +132,26 @@ public final class ProtobufReader {
 
     /** Bytes, copied once. */
     public byte[] bytes(String field) throws CodecException {
-        expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
-        int length = length(field);
-        try {
-            return in.readRawBytes(length);
-        } catch (IOException e) {
-            throw malformed(field, "unreadable: " + e.getMessage());
+        int from = pass(field);
+        return from == position ? NO_BYTES : Arrays.copyOfRange(array, from, position);
+    }
+
+    /** Bytes that nobody will change, and that are often the same as the last time. They then share one array. */
+    byte[] sharedBytes(String field) throws CodecException {
+        int from = pass(field);
+        if (!Arrays.equals(array, from, position, shared, 0, shared.length)) {
+            shared = Arrays.copyOfRange(array, from, position);
         }
+        return shared;
     }
 
     /** Reads a field of bytes as a heap buffer. If an array is being decoded, this is a view of it and no copy. */
     public ByteBuffer view(String field) throws CodecException {
-        if (array == null) {
+        if (!viewable) {
             return ByteBuffer.wrap(bytes(field));
         }
-        expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
-        int length = length(field);
-        ByteBuffer view = ByteBuffer.wrap(array).slice(offset + in.getTotalBytesRead(), length);
-        skip(length);
-        return view;
+        int from = pass(field);
+        return ByteBuffer.wrap(array).slice(from, position - from);
     }
 
     /** Bytes that are immutable. */
@@ -146,7 +161,7 @@ public final class ProtobufReader {
 
     /** A text, which must be UTF-8. */
     public String string(String field) throws CodecException {
-        return utf8(bytes(field), field, in.getTotalBytesRead());
+        return utf8(bytes(field), field, position - start);
     }
 
     /** One or, packed, several of repeated numbers, which are added to {@code values}. */
@@ -156,10 +171,10 @@ public final class ProtobufReader {
             return;
         }
         int outer = enter(field);
-        while (in.getBytesUntilLimit() > 0) {
+        while (position < limit) {
             values.add(varint(field));
         }
-        in.popLimit(outer);
+        limit = outer;
     }
 
     /** A message within this one. */
@@ -167,14 +182,14 @@ public final class ProtobufReader {
         expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
         int outer = enter(field);
         T value = codec.read(this);
-        Check.that(in.getBytesUntilLimit() == 0, "a codec left %d bytes unread", in.getBytesUntilLimit());
-        in.popLimit(outer);
+        Check.that(position == limit, "a codec left %d bytes unread", limit - position);
+        limit = outer;
         return value;
     }
 
     /** The exception for what was just read, to be thrown by the caller. */
     public CodecException malformed(String field, String complaint) {
-        return new CodecException(field, in.getTotalBytesRead(), complaint);
+        return new CodecException(field, position - start, complaint);
     }
 
     static String utf8(byte[] bytes, String field, int offset) throws CodecException {
@@ -194,18 +209,25 @@ public final class ProtobufReader {
         }
     }
 
+    /** Moves behind a field of bytes, and returns where they begin. */
+    private int pass(String field) throws CodecException {
+        expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
+        int length = length(field);
+        position += length;
+        return position - length;
+    }
+
+    /** Limits reading to the field at hand, and returns the limit from before. */
     private int enter(String field) throws CodecException {
         int length = length(field);
-        try {
-            return in.pushLimit(length);
-        } catch (IOException e) {
-            throw malformed(field, "length " + length + " is unreadable: " + e.getMessage());
-        }
+        int outer = limit;
+        limit = position + length;
+        return outer;
     }
 
     private int length(String field) throws CodecException {
         long length = varint(field);
-        int left = in.getBytesUntilLimit();
+        int left = limit - position;
         if (length < 0 || length > left) {
             throw malformed(
                     field, "length " + Long.toUnsignedString(length) + " is more than the " + left + " bytes left");
@@ -213,11 +235,18 @@ public final class ProtobufReader {
         return (int) length;
     }
 
-    /** Not the stream's own: its fast path takes ten bytes that say that an eleventh follows. */
+    /** Not {@code CodedInputStream}'s, whose fast path takes ten bytes that say that an eleventh follows. */
     private long varint(String field) throws CodecException {
+        return position < limit && array[position] >= 0 ? array[position++] : longVarint(field);
+    }
+
+    private long longVarint(String field) throws CodecException {
         long value = 0;
         for (int shift = 0; shift < Long.SIZE; shift += 7) {
-            byte next = nextByte(field);
+            if (position == limit) {
+                throw malformed(field, "the bytes end within a number");
+            }
+            byte next = array[position++];
             value |= (long) (next & 0x7f) << shift;
             if (next >= 0) {
                 if (shift == LAST_SHIFT && next > 1) {
@@ -229,19 +258,10 @@ public final class ProtobufReader {
         throw malformed(field, "a number of more than 64 bits");
     }
 
-    private byte nextByte(String field) throws CodecException {
-        try {
-            return in.readRawByte();
-        } catch (IOException e) {
-            throw malformed(field, "the bytes end within a number");
-        }
-    }
-
     private void skip(int length) throws CodecException {
-        try {
-            in.skipRawBytes(length);
-        } catch (IOException e) {
+        if (length > limit - position) {
             throw malformed("unknown field", "the bytes end within " + length + " bytes to be skipped");
         }
+        position += length;
     }
 }

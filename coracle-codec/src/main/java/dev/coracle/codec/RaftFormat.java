@@ -116,7 +116,7 @@ abstract class RaftFormat implements MessageCodec {
                     case 2 -> term = in.counter("Entry.term");
                     case 3 -> index = in.counter("Entry.index");
                     case 4 -> data = in.bytes("Entry.data");
-                    case 6 -> context = in.bytes("Entry.context");
+                    case 6 -> context = in.sharedBytes("Entry.context");
                     default -> in.skip();
                 }
             }

@@ -36,6 +36,20 @@ class MessageCodecTest {
     private static final Message REJECTION = Message.AppendReply.rejected(2, 1, 1, 3, 0, 0);
 
     @Test
+    void consecutiveEntriesWithEqualContextsShareOneArray() throws CodecException {
+        List<Entry> entries = Arrays.stream(new byte[][] {{1}, {1}, {2}, {}, null, {2}, {2, 0}})
+                .map(context -> new Entry(1, 1, EntryType.NORMAL, new byte[1], context))
+                .toList();
+        Codec<Message> codec = EtcdCodec.INSTANCE.messages();
+
+        List<Entry> read = codec.decode(codec.encode(new Message.Append(1, 2, 1, 0, 0, entries, 0)))
+                .entries();
+
+        assertThat(read).isEqualTo(entries);
+        assertThat(read.get(1).context()).isSameAs(read.get(0).context());
+    }
+
+    @Test
     void entriesHaveTheBytesOfTheirDialect() throws Exception {
         bytes(ETCD.codec().entries(), EMPTY_11, "08 00 10 01 18 0b");
         bytes(RAFT_RS.codec().entries(), EMPTY_11, "10 01 18 0b");
