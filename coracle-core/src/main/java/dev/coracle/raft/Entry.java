@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 public final class Entry {
     private final long term;
     private final long index;
-    private final Kind kind;
+
+    /** A {@link Kind}. A normal entry with a context, as most commands are, has only the context here, which saves an object. */
+    private final Object kind;
+
     private final byte @Nullable [] data;
 
     /** Kept, as a server sums up the sizes of the same entries several times. */
@@ -41,8 +44,11 @@ public final class Entry {
             this.context = context;
         }
 
-        static Kind of(EntryType type, byte @Nullable [] context) {
-            return context == null ? WITHOUT_CONTEXT[type.ordinal()] : new Kind(type, context);
+        static Object of(EntryType type, byte @Nullable [] context) {
+            if (context == null) {
+                return WITHOUT_CONTEXT[type.ordinal()];
+            }
+            return type == EntryType.NORMAL ? context : new Kind(type, context);
         }
     }
 
@@ -51,12 +57,12 @@ public final class Entry {
         this(term, index, Kind.of(type, context), data);
     }
 
-    private Entry(long term, long index, Kind kind, byte @Nullable [] data) {
+    private Entry(long term, long index, Object kind, byte @Nullable [] data) {
         this.term = term;
         this.index = index;
         this.kind = kind;
         this.data = data;
-        this.encodedSize = computeSize(term, index, kind, data);
+        this.encodedSize = computeSize(term, index, type(), data, context());
     }
 
     /** Takes ownership of {@code data}. */
@@ -91,7 +97,7 @@ public final class Entry {
 
     /** What its data is. */
     public EntryType type() {
-        return kind.type;
+        return kind instanceof Kind known ? known.type : EntryType.NORMAL;
     }
 
     /** The data itself, not a copy: read only. */
@@ -101,7 +107,7 @@ public final class Entry {
 
     /** The context itself, not a copy: read only. */
     public byte @Nullable [] context() {
-        return kind.context;
+        return kind instanceof Kind known ? known.context : (byte[]) kind;
     }
 
     /** The term and index. */
@@ -135,16 +141,17 @@ public final class Entry {
         return kind == Kind.REPLACING_REFUSED_CHANGE ? encodedSize + 2 : encodedSize;
     }
 
-    private static int computeSize(long term, long index, Kind kind, byte @Nullable [] data) {
+    private static int computeSize(
+            long term, long index, EntryType type, byte @Nullable [] data, byte @Nullable [] context) {
         int size = 2 + varintSize(term) + varintSize(index);
-        if (kind.type != EntryType.NORMAL) {
+        if (type != EntryType.NORMAL) {
             size += 2;
         }
         if (data != null) {
             size += 1 + varintSize(data.length) + data.length;
         }
-        if (kind.context != null) {
-            size += 1 + varintSize(kind.context.length) + kind.context.length;
+        if (context != null) {
+            size += 1 + varintSize(context.length) + context.length;
         }
         return size;
     }
@@ -158,9 +165,9 @@ public final class Entry {
         return other instanceof Entry that
                 && term == that.term
                 && index == that.index
-                && kind.type == that.kind.type
+                && type() == that.type()
                 && Arrays.equals(data, that.data)
-                && Arrays.equals(kind.context, that.kind.context);
+                && Arrays.equals(context(), that.context());
     }
 
     @Override
@@ -171,6 +178,6 @@ public final class Entry {
     /** Term, index, type and the number of bytes; never the bytes themselves. */
     @Override
     public String toString() {
-        return term + "/" + index + " " + kind.type.etcdName() + " " + payloadSize() + " bytes";
+        return term + "/" + index + " " + type().etcdName() + " " + payloadSize() + " bytes";
     }
 }

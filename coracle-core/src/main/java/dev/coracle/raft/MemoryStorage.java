@@ -87,8 +87,10 @@ public final class MemoryStorage implements Storage {
         }
         Check.that(index <= lastIndex(), "compacting up to %d is beyond the last index %d", index, lastIndex());
         EntryId newCompacted = new EntryId(term(index), index);
-        entries = Arrays.copyOfRange(entries, position(index + 1), count);
-        count = entries.length;
+        int from = position(index + 1);
+        count -= from;
+        // With room to spare, or the next append would copy them again.
+        entries = Arrays.copyOfRange(entries, from, (int) Math.min(from + 2L * count, Integer.MAX_VALUE - 8));
         compacted = newCompacted;
         return true;
     }
