@@ -76,6 +76,9 @@ public final class Burst {
     /** The number of timer ticks since the oldest waiting flush was deferred. */
     private int ticks;
 
+    /** The flush that was deferred last, unless it has been taken. Most items repeat it, and then need no lock. */
+    private volatile @Nullable Flush latest;
+
     private Burst() {}
 
     private static ScheduledThreadPoolExecutor newTimer() {
@@ -110,7 +113,7 @@ public final class Burst {
      */
     public static boolean defer(Flush flush) {
         Burst burst = CURRENT.get();
-        return burst != null && (!burst.add(flush) || startTimer());
+        return burst != null && (flush.equals(burst.latest) || !burst.add(flush) || startTimer());
     }
 
     /**
@@ -128,6 +131,7 @@ public final class Burst {
     private synchronized boolean add(Flush flush) {
         boolean first = deferred.isEmpty();
         deferred.add(flush);
+        latest = flush;
         if (first) {
             ticks = 0;
             WAITING.add(this);
@@ -141,6 +145,7 @@ public final class Burst {
             return null;
         }
         Flush next = oldest.next();
+        latest = null;
         oldest.remove();
         if (deferred.isEmpty()) {
             WAITING.remove(this);

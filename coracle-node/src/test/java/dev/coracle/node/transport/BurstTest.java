@@ -3,6 +3,7 @@ package dev.coracle.node.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -55,6 +56,20 @@ class BurstTest {
                 await(flushed);
             }
         });
+    }
+
+    @Test
+    void aFlushThatHasRunCanBeDeferredAgain() {
+        List<CompletableFuture<Boolean>> runs = List.of(new CompletableFuture<>(), new CompletableFuture<>());
+        AtomicInteger count = new AtomicInteger();
+        Burst.Flush flush = () -> runs.get(count.getAndIncrement()).complete(true);
+        Burst.run(
+                2,
+                () -> runs.forEach(run -> {
+                    Burst.defer(flush);
+                    await(run);
+                }));
+        assertThat(count).hasValue(2);
     }
 
     @Test
