@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Commands and queries leave in bundles, in the order in which they were added. While {@link #WINDOW} bundles have no
  * reply at all, further ones wait and form the next bundle. The leader thus gets few large batches instead of many small ones.
- * They leave earlier if they are half as many as those without a reply, since the leader may be delaying its batch for them.
- * Other requests never wait for the window.
+ * They leave earlier if they are many, or half as many as those without a reply, since the leader may be delaying its batch for
+ * them. Other requests never wait for the window.
  */
 public final class OutgoingCalls {
     /** The connection that carries the requests. */
@@ -53,8 +53,14 @@ public final class OutgoingCalls {
     /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    /**
+     * A bundle of this many requests does not wait for the window. Its own cost is small beside theirs, and the leader's log
+     * joins those that arrive during one sync.
+     */
+    static final int LARGE_BUNDLE = 128;
+
     /** Larger bundles save no work, and would pass the steps of their way one after the other instead of side by side. */
-    private static final int MAX_BUNDLE_BYTES = 64 << 10;
+    private static final int MAX_BUNDLE_BYTES = 128 << 10;
 
     /** A check of deadlines visits every request, so deadlines that lie close together share one. */
     private static final long MIN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -239,13 +245,13 @@ public final class OutgoingCalls {
         return parts;
     }
 
-    /** The queue whose requests may leave now, or null. A full bundle may always leave, since waiting cannot enlarge it. */
+    /** The queue whose requests may leave now, or null. */
     private @Nullable CallQueue nextQueue(long nowNanos) {
         if (closed || !link.isReady()) {
             return null;
         }
-        boolean full = bundled.size() >= Bundle.MAX_REQUESTS || bundled.bytes() >= maxBundleBytes;
-        boolean bundleDue = bundled.size() > 0 && (full || isWindowOpen(nowNanos));
+        boolean large = bundled.size() >= LARGE_BUNDLE || bundled.bytes() >= maxBundleBytes;
+        boolean bundleDue = bundled.size() > 0 && (large || isWindowOpen(nowNanos));
         // The queues take turns, so that neither can starve the other.
         if (plain.size() > 0 && (lastWasBundle || !bundleDue)) {
             return plain;

@@ -9,7 +9,7 @@ import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 /** A request that arrived over gRPC or in a frame. Applies the port's limits and completes the request exactly once. */
 final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Query {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+
+    private static final AtomicIntegerFieldUpdater<IncomingRequest> ENDED =
+            AtomicIntegerFieldUpdater.newUpdater(IncomingRequest.class, "ended");
 
     /** A reply up to this size needs no more memory than the error that would replace it, so it is always sent. */
     private static final int UNCOUNTED_BYTES = 256;
@@ -37,7 +40,9 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private final @Nullable Status clientRefusal;
     private final int maxResponseBytes;
     private final RequestDispatcher.Outcome outcome;
-    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** 1 once the request has been completed. */
+    private volatile int ended;
 
     // Written before the handler passes the request to another thread.
     private byte @Nullable [] retained;
@@ -65,7 +70,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     boolean hasEnded() {
-        return ended.get();
+        return ended != 0;
     }
 
     void handle(byte[] request) {
@@ -127,7 +132,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         }
         mayBePostponed = true;
         if (retained != null && account.maybePostpone(this, response.size(), reserved, timeout)) {
-            if (ended.get()) {
+            if (hasEnded()) {
                 account.ended(this);
             }
             waits();
@@ -166,7 +171,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
 
     @Override
     public void retry() {
-        if (retained != null && !ended.get()) {
+        if (retained != null && !hasEnded()) {
             handle(retained);
         }
     }
@@ -187,7 +192,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     private void end(Status status, @Nullable Payload response, boolean refused, Runnable release) {
-        if (!ended.compareAndSet(false, true)) {
+        if (!ENDED.compareAndSet(this, 0, 1)) {
             release.run();
             return;
         }

@@ -155,6 +155,22 @@ class OutgoingCallsTest {
     }
 
     @Test
+    void aLargeBundleDoesNotWaitHoweverManyAreUnanswered() {
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        int large = OutgoingCalls.LARGE_BUNDLE;
+        for (int kind = 0; kind < 5 * large - 1; kind++) {
+            var unused = add(kind, 1, LONG_NANOS, true);
+            if (kind % large == large - 1) {
+                timers.pass(0);
+            }
+        }
+        timers.pass(0);
+        assertThat(numbers).hasSize(4 * large);
+        var unused = send(5 * large);
+        assertThat(numbers).hasSize(5 * large);
+    }
+
+    @Test
     void aBundleWhoseRequestsWaitLeavesTheWindow() {
         CompletableFuture<byte[]> waiter = closeWindow().get(0);
         var unused = send(3);
