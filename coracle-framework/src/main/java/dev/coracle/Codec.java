@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.internal.records.EnumType;
 import dev.coracle.internal.records.ListCodec;
@@ -89,7 +90,7 @@ public interface Codec<T extends @Nullable Object> {
         return new Plain<>() {
             @Override
             public byte[] encode(Long value) {
-                return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
+                return ByteWriter.bytesOf(value);
             }
 
             @Override

@@ -15,6 +15,13 @@ public final class ByteWriter {
     private byte[] buffer = new byte[16];
     private int length;
 
+    /** The bytes of a number alone. */
+    public static byte[] bytesOf(long value) {
+        byte[] bytes = new byte[Long.BYTES];
+        LONGS.set(bytes, 0, value);
+        return bytes;
+    }
+
     public ByteWriter int8(int value) {
         reserve(1);
         buffer[length++] = (byte) value;

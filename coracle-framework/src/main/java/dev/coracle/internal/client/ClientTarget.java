@@ -7,7 +7,6 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.RemoteReply;
 import dev.coracle.internal.request.TaskCalls;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
@@ -16,11 +15,9 @@ import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +47,7 @@ final class ClientTarget {
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
     /** A pending call, which may be retried once the member has been silent for {@code retryAfterNanos}. */
-    private static final class Call {
+    private final class Call extends PendingCalls.Call {
         final Attempt<?> attempt;
         final long retryAfterNanos;
 
@@ -61,8 +58,23 @@ final class ClientTarget {
         volatile boolean abandoned;
 
         Call(Attempt<?> attempt, long retryAfterNanos) {
+            super(callbacks);
             this.attempt = attempt;
             this.retryAfterNanos = retryAfterNanos;
+        }
+
+        @Override
+        protected void onReply(byte[] reply) {
+            if (pending.remove(this)) {
+                replied(this, reply);
+            }
+        }
+
+        @Override
+        protected void onError(Throwable error) {
+            if (pending.remove(this)) {
+                failed(this, Calls.leaderFailure(error, found.list().leader()));
+            }
         }
     }
 
@@ -72,8 +84,8 @@ final class ClientTarget {
     private final Caller caller;
     private final Executor callbacks;
 
-    /** By attempt number. The thread that removes a call reports its outcome to the attempt. */
-    private final Map<Long, Call> pending = new ConcurrentHashMap<>();
+    /** The thread that removes a call reports its outcome to the attempt. */
+    private final PendingCalls<Call> pending = new PendingCalls<>();
 
     /** Written before {@link #pending} is read, and read after a call is added there, so no call goes unwatched. */
     private volatile boolean retired;
@@ -144,7 +156,7 @@ final class ClientTarget {
     /** Sends the attempt's request once. Any thread may call. */
     void send(Attempt<?> attempt, long tryNanos) {
         Call call = new Call(attempt, tryNanos);
-        pending.put(attempt.number(), call);
+        pending.add(call);
         if (retired) {
             fail(call, Replies.failure(Failure.Kind.NO_LEADER, found.address() + ": it no longer leads"));
             return;
@@ -157,36 +169,36 @@ final class ClientTarget {
         if (call.abandoned) {
             sent.cancel(false);
         }
-        RemoteReply.whenComplete(sent, callbacks, (reply, error) -> {
-            if (!pending.remove(attempt.number(), call)) {
-                return;
-            }
-            long leader = found.list().leader();
-            if (error == null) {
-                repliedSinceTick = true;
-                if (isSlowQuery(call)) {
-                    slowQuery = 0;
-                }
-                Failure failure = failureIn(reply);
-                if (failure != null) {
-                    recordFailure(attempt, failure);
-                }
-                if (relays && failure != null && failure.kind() == Failure.Kind.UNKNOWN) {
-                    // The relay has lost its own call to the leader.
-                    onLost(call, failure);
-                } else {
-                    attempt.onReply(reply, leader);
-                }
-            } else {
-                Failure failure = Calls.leaderFailure(error, leader);
-                recordFailure(attempt, failure);
-                if (failure.kind() == Failure.Kind.UNKNOWN) {
-                    onLost(call, failure);
-                } else {
-                    attempt.failed(failure);
-                }
-            }
-        });
+        call.expect(sent);
+    }
+
+    private void replied(Call call, byte[] reply) {
+        // The senders read this object's fields, and each write would take them out of their processors' caches.
+        if (!repliedSinceTick) {
+            repliedSinceTick = true;
+        }
+        if (isSlowQuery(call)) {
+            slowQuery = 0;
+        }
+        Failure failure = failureIn(reply);
+        if (failure != null) {
+            recordFailure(call.attempt, failure);
+        }
+        if (relays && failure != null && failure.kind() == Failure.Kind.UNKNOWN) {
+            // The relay has lost its own call to the leader.
+            onLost(call, failure);
+        } else {
+            call.attempt.onReply(reply, found.list().leader());
+        }
+    }
+
+    private void failed(Call call, Failure failure) {
+        recordFailure(call.attempt, failure);
+        if (failure.kind() == Failure.Kind.UNKNOWN) {
+            onLost(call, failure);
+        } else {
+            call.attempt.failed(failure);
+        }
     }
 
     private static @Nullable Failure failureIn(byte[] reply) {
@@ -216,7 +228,7 @@ final class ClientTarget {
 
     /** Returns false if the call has ended already. Otherwise the caller reports the outcome to its attempt. */
     private boolean abandon(Call call, Failure failure) {
-        if (!pending.remove(call.attempt.number(), call)) {
+        if (!pending.remove(call)) {
             return false;
         }
         call.abandoned = true;
@@ -253,8 +265,10 @@ final class ClientTarget {
         oldestFirst().forEach(call -> fail(call, failure));
     }
 
-    private Collection<Call> oldestFirst() {
-        return new TreeMap<>(pending).values();
+    private List<Call> oldestFirst() {
+        return pending.stream()
+                .sorted(Comparator.comparingLong(call -> call.attempt.number()))
+                .toList();
     }
 
     /** Records that the member has replied. Called on the worker. */
@@ -306,7 +320,7 @@ final class ClientTarget {
 
     /** Whether all pending calls are polls. For those, only the pings tell whether the member is well. */
     private boolean onlyWaits() {
-        return pending.values().stream().allMatch(call -> call.attempt.task().mayWait());
+        return pending.stream().allMatch(call -> call.attempt.task().mayWait());
     }
 
     private void retryStalledCalls(long silentNanos) {

@@ -6,7 +6,6 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,10 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     private final LeaderTask<T> task;
     private final long deadlineNanos;
     private final Reply<? super T> reply;
-    private final AtomicBoolean parked = new AtomicBoolean();
+
+    /** Guarded by this. */
+    private boolean parked;
+
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
     /** The timeout of one try. Unlimited unless {@link LeaderTask#hasTryTimeout}. */
@@ -210,13 +212,20 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     }
 
     /** Allows {@link #wake} or {@link #stop} to claim the attempt. */
-    void markParked() {
-        parked.set(true);
+    synchronized void markParked() {
+        parked = true;
+    }
+
+    /** Returns true to only one caller each time that the attempt has been parked. */
+    private synchronized boolean maybeClaim() {
+        boolean claimed = parked;
+        parked = false;
+        return claimed;
     }
 
     /** Retries, unless the attempt is no longer parked. */
     void wake() {
-        if (parked.compareAndSet(true, false)) {
+        if (maybeClaim()) {
             route.unpark(this);
             begin();
         }
@@ -224,7 +233,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     /** Fails the attempt if it is parked. */
     public void stop(Failure failure) {
-        if (parked.compareAndSet(true, false)) {
+        if (maybeClaim()) {
             route.unpark(this);
             end(failure, false);
         }

@@ -109,14 +109,20 @@ public final class MemberRoute extends Route {
             return;
         }
         CompletableFuture<byte[]> sent = TaskCalls.send(local.caller(), 0, address, attempt.task(), false, leftNanos);
-        RemoteReply.whenComplete(sent, callbacks, (reply, error) -> {
-            if (error != null && foreign.recognize(error, address)) {
-                attempt.begin();
-            } else if (error != null) {
-                attempt.failed(Calls.leaderFailure(error, leader));
-            } else {
+        new RemoteReply(callbacks) {
+            @Override
+            protected void onReply(byte[] reply) {
                 attempt.onReply(reply, leader);
             }
-        });
+
+            @Override
+            protected void onError(Throwable error) {
+                if (foreign.recognize(error, address)) {
+                    attempt.begin();
+                } else {
+                    attempt.failed(Calls.leaderFailure(error, leader));
+                }
+            }
+        }.expect(sent);
     }
 }

@@ -61,7 +61,7 @@ public final class HashChain {
     /** The latest hash. Written before {@link #index}, which publishes it. */
     private int hash;
 
-    private volatile long index;
+    private final AtomicLong index = new AtomicLong();
 
     /** The lowest index with a known hash, and the chain's origin. */
     private volatile Point first = Point.BEGIN;
@@ -84,7 +84,7 @@ public final class HashChain {
 
     /** The last index that was hashed. */
     long index() {
-        return index;
+        return index.get();
     }
 
     /** Adds an entry. Applier thread only. */
@@ -114,7 +114,7 @@ public final class HashChain {
         Point adopted = successor;
         if (adopted != null && newIndex > adopted.index) {
             successor = null;
-            if (index <= adopted.index) {
+            if (index() <= adopted.index) {
                 restore(adopted);
             }
         }
@@ -136,7 +136,7 @@ public final class HashChain {
      * may be watched concurrently.
      */
     private void saveWatched(long target) {
-        if (index <= target) {
+        if (index() <= target) {
             watchedPoint = new Point(first.origin, target, hash);
         }
         watchedIndex.compareAndSet(target, Long.MAX_VALUE);
@@ -144,7 +144,7 @@ public final class HashChain {
 
     private void publish(long newIndex) {
         recent.setRelease((int) (newIndex % HISTORY_SIZE), slot(newIndex, hash));
-        index = newIndex;
+        index.setRelease(newIndex);
     }
 
     private static long slot(long index, int hash) {
@@ -153,7 +153,7 @@ public final class HashChain {
 
     /** The end of the chain, for a snapshot. Applier thread only. */
     public Point end() {
-        return new Point(first.origin, index, hash);
+        return new Point(first.origin, index(), hash);
     }
 
     /** Continues from a snapshot's or the leader's hash. Applier thread only. */
@@ -180,7 +180,7 @@ public final class HashChain {
     Point at(long target) {
         int sequence = restoreSequence.get();
         Point begin = first;
-        long end = index;
+        long end = index();
         if (sequence % 2 != 0 || target > end) {
             return null;
         }
@@ -192,7 +192,7 @@ public final class HashChain {
             long slot = recent.getAcquire((int) (i % HISTORY_SIZE));
             if ((int) (slot >>> 32) == (int) i) {
                 // This slot, or one between it and the target, may have been overwritten concurrently.
-                boolean valid = restoreSequence.get() == sequence && i > index - HISTORY_SIZE;
+                boolean valid = restoreSequence.get() == sequence && i > index() - HISTORY_SIZE;
                 return valid ? new Point(begin.origin, target, (int) slot) : null;
             }
         }
@@ -206,7 +206,7 @@ public final class HashChain {
 
     /** Adopts a leader's chain with a different origin, once this chain reaches the given point. Thread-safe. */
     void follow(Point leaderPoint) {
-        if (successor == null && leaderPoint.index >= index) {
+        if (successor == null && leaderPoint.index >= index()) {
             successor = leaderPoint;
         }
     }

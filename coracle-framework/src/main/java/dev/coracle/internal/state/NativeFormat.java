@@ -5,6 +5,7 @@ import dev.coracle.EntryInfo;
 import dev.coracle.Member;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeCodec;
@@ -24,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NativeFormat implements LogFormat {
     public static final NativeFormat INSTANCE = new NativeFormat();
+
+    private record TimeContext(long timeMillis, byte[] bytes) {}
+
+    /** The commands of one millisecond share their context. */
+    private volatile @Nullable TimeContext lastContext;
 
     private NativeFormat() {}
 
@@ -60,7 +66,12 @@ public final class NativeFormat implements LogFormat {
 
     @Override
     public byte[] commandContext(long timeMillis) {
-        return ByteBuffer.allocate(Long.BYTES).putLong(timeMillis).array();
+        TimeContext context = lastContext;
+        if (context == null || context.timeMillis != timeMillis) {
+            context = new TimeContext(timeMillis, ByteWriter.bytesOf(timeMillis));
+            lastContext = context;
+        }
+        return context.bytes;
     }
 
     @Override

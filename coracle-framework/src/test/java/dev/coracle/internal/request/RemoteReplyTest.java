@@ -13,8 +13,17 @@ class RemoteReplyTest {
     private final List<String> received = new ArrayList<>();
 
     private void receive(CompletableFuture<byte[]> call) {
-        RemoteReply.whenComplete(
-                call, elsewhere::add, (reply, error) -> received.add(error == null ? "reply" : "error"));
+        new RemoteReply(elsewhere::add) {
+            @Override
+            protected void onReply(byte[] reply) {
+                received.add("reply");
+            }
+
+            @Override
+            protected void onError(Throwable error) {
+                received.add("error");
+            }
+        }.expect(call);
     }
 
     @Test

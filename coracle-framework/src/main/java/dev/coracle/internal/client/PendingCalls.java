@@ -1,0 +1,96 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.internal.request.RemoteReply;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A set of calls that are added and removed very often, and listed rarely. Consecutive calls share a page of slots, so that
+ * most need no lock and no entry in a table. Thread-safe.
+ *
+ * @param <T> the type of the calls
+ */
+final class PendingCalls<T extends PendingCalls.Call> {
+    /** Few, since one call that waits for long keeps its whole page in memory. */
+    private static final int PAGE_SLOTS = 32;
+
+    /** A call that knows its place in the set. */
+    abstract static class Call extends RemoteReply {
+        // Written before the slot is filled, which publishes them.
+        private @Nullable Page<?> page;
+        private int slot;
+
+        Call(Executor elsewhere) {
+            super(elsewhere);
+        }
+    }
+
+    /** Each slot is used once. */
+    private static final class Page<T> {
+        final AtomicReferenceArray<@Nullable T> slots = new AtomicReferenceArray<>(PAGE_SLOTS);
+        final AtomicInteger claimed = new AtomicInteger();
+        final AtomicInteger emptied = new AtomicInteger();
+    }
+
+    /** The pages with a slot that holds a call or is still unused. */
+    private final Set<Page<T>> pages = ConcurrentHashMap.newKeySet();
+
+    private volatile Page<T> newest = new Page<>();
+
+    PendingCalls() {
+        pages.add(newest);
+    }
+
+    /** Adds a call that has never been in a set. */
+    void add(T call) {
+        Page<T> page = newest;
+        int slot = page.claimed.getAndIncrement();
+        while (slot >= PAGE_SLOTS) {
+            page = pageAfter(page);
+            slot = page.claimed.getAndIncrement();
+        }
+        Call placed = call;
+        placed.page = page;
+        placed.slot = slot;
+        page.slots.set(slot, call);
+    }
+
+    private synchronized Page<T> pageAfter(Page<T> full) {
+        if (newest.equals(full)) {
+            Page<T> page = new Page<>();
+            pages.add(page);
+            newest = page;
+        }
+        return newest;
+    }
+
+    /** Removes a call that was added. Returns true to only one caller. */
+    boolean remove(Call call) {
+        Page<?> page = Objects.requireNonNull(call.page);
+        if (page.slots.getAndSet(call.slot, null) == null) {
+            return false;
+        }
+        if (page.emptied.incrementAndGet() == PAGE_SLOTS) {
+            pages.remove(page);
+        }
+        return true;
+    }
+
+    /** The calls, in no particular order. */
+    Stream<T> stream() {
+        return pages.stream()
+                .flatMap(page -> IntStream.range(0, PAGE_SLOTS).mapToObj(page.slots::get))
+                .filter(Objects::nonNull);
+    }
+
+    boolean isEmpty() {
+        return stream().findAny().isEmpty();
+    }
+}
