@@ -20,7 +20,7 @@ public final class BatchingDelay {
      * A batch of this many proposals is not delayed. The fixed cost of a commit is then small beside the cost of its
      * entries, and with several batches under way the members work at the same time.
      */
-    private static final int FULL_BATCH = 256;
+    private static final int FULL_BATCH = 160;
 
     /**
      * Keeps a large batch from waiting for a few slow callers. The delay can end once the number of callers that are

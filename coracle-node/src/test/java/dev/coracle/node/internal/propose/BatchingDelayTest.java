@@ -124,10 +124,10 @@ class BatchingDelayTest {
 
     @Test
     void aFullBatchIsNotDelayed() {
-        arrive(255);
-        assertThat(batchingDelay.shouldWait(255, 500, now)).isTrue();
+        arrive(159);
+        assertThat(batchingDelay.shouldWait(159, 500, now)).isTrue();
         arrive(1);
-        assertThat(batchingDelay.shouldWait(256, 500, now)).isFalse();
+        assertThat(batchingDelay.shouldWait(160, 500, now)).isFalse();
     }
 
     @Test
