@@ -60,8 +60,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     private static final int HEADER_BYTES = 5;
 
-    /** The largest send buffer that is reused between frames. */
-    private static final int MAX_REUSED_BYTES = 64 << 10;
+    /** The largest send buffer that is reused between frames. It holds a full bundle. */
+    private static final int MAX_REUSED_BYTES = 128 << 10;
 
     /** The largest receive buffer that is reused between frames. */
     private static final int MAX_SPARE_BYTES = 2 << 20;
