@@ -55,7 +55,8 @@ public interface StateMachine {
     /**
      * Applies a committed entry that carries data and possibly a context, which is extra data from the proposer. The
      * node calls only this overload. The default ignores the context and calls {@link #apply(long, long, byte[])}. The
-     * context is null if the entry has none, which is always so in etcd's entry format.
+     * context is null if the entry has none, which is always so in etcd's entry format. It must not be modified, and
+     * several entries may share it.
      */
     default @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
         return apply(index, term, data);

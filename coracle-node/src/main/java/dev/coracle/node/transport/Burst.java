@@ -76,7 +76,10 @@ public final class Burst {
     /** The number of timer ticks since the oldest waiting flush was deferred. */
     private int ticks;
 
-    /** The flush that was deferred last, unless it has been taken. Most items repeat it, and then need no lock. */
+    /**
+     * The flush that was deferred last, unless it has been taken. Most items repeat it, and then need no lock. An item is
+     * queued with a lock or an atomic update before this is read, so a flush that is taken later finds it.
+     */
     private volatile @Nullable Flush latest;
 
     private Burst() {}
