@@ -287,7 +287,7 @@ final class FakeRaftify implements AutoCloseable {
         var unused = client.raftService(to).sendMessage(message, CALL_TIMEOUT).whenComplete((taken, trouble) -> {
             if (trouble != null) {
                 if (message instanceof Message.InstallSnapshot) {
-                    // raftify omits this and waits for ever, which would make tests depend on when a member is found down.
+                    // raftify omits this and waits for ever. Tests would then depend on when a member is found down.
                     turn(() -> raw.reportSnapshot(message.to(), true));
                 }
                 turn(() -> raw.reportUnreachable(message.to()));
