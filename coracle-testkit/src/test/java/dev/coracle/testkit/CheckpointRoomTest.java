@@ -122,6 +122,32 @@ class CheckpointRoomTest {
     }
 
     @Test
+    void aJoinerWithAnEmptyLogKeepsAnotherClustersCheckpointThatHasItsId() throws Exception {
+        SimDisk disk;
+        try (SimulatedCluster<String, String> former = newCluster(1)) {
+            int joiner = killJoinerWithCheckpoint(former);
+            disk = former.internals().processes().host(joiner).disk();
+        }
+        removeLog(disk);
+        disk.remove(MemberFiles.DIRECTORY.resolve("cluster"));
+        try (SimulatedCluster<String, String> cluster = newCluster(2)) {
+            start(cluster);
+            int joiner = cluster.addHost();
+            cluster.internals().processes().host(joiner).replaceDisk(disk);
+            cluster.startJoining(joiner, List.of(0, 1, 2));
+            until(cluster, () -> disk.durableNames(MemberFiles.DIRECTORY).contains("wal.synced"));
+            cluster.isolate(joiner);
+            cluster.run(Duration.ofSeconds(1));
+            cluster.kill(joiner);
+
+            startAloneWithEmptyLog(disk);
+
+            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).hasSize(1);
+        }
+    }
+
+    @Test
     void aMemberThatHasLostItsLogKeepsItsCheckpoint() throws Exception {
         try (SimulatedCluster<String, String> cluster = newCluster(1)) {
             int joiner = killJoinerWithCheckpoint(cluster);

@@ -78,9 +78,6 @@ public final class DataDirectory implements AutoCloseable {
     /** Set while an empty directory waits for its cluster; its value is {@link #promisedIncarnation}. */
     private final MarkerFile waiting;
 
-    /** Set before the cluster file is written, if a snapshot is here already. */
-    private final MarkerFile inheritedSnapshot;
-
     /** A separate lock, so that a hanging write of the start history does not block other users of this object. */
     private final Object startsLock = new Object();
 
@@ -105,7 +102,6 @@ public final class DataDirectory implements AutoCloseable {
         restoring = new MarkerFile(disk, path, "restoring");
         firstLevel = new MarkerFile(disk, path, "level-1");
         waiting = new MarkerFile(disk, path, "waiting");
-        inheritedSnapshot = new MarkerFile(disk, path, "inherited-snapshot");
     }
 
     /** Creates the stand-in for an in-memory node. */
@@ -192,8 +188,7 @@ public final class DataDirectory implements AutoCloseable {
     private void readMarkers(Disk storage) throws StorageException {
         try {
             for (String name : storage.list(path)) {
-                List.of(awaitsVote, founder, restoring, firstLevel, waiting, inheritedSnapshot)
-                        .forEach(marker -> marker.recognize(name));
+                List.of(awaitsVote, founder, restoring, firstLevel, waiting).forEach(marker -> marker.recognize(name));
             }
             if (waiting.value() != null) {
                 // The process that wrote it may have been killed before its sync.
@@ -390,17 +385,6 @@ public final class DataDirectory implements AutoCloseable {
     public synchronized void setPromisedIncarnation(long incarnation) throws StorageException {
         requireOpen();
         waiting.set(incarnation == 0 ? null : Long.toHexString(incarnation));
-    }
-
-    /** Returns whether this member began in a directory that held a snapshot, which may be the last copy of a state. */
-    public boolean inheritedSnapshot() {
-        return inheritedSnapshot.value() != null;
-    }
-
-    /** Durably sets {@link #inheritedSnapshot()}. */
-    public synchronized void setInheritedSnapshot(boolean inherited) throws StorageException {
-        requireOpen();
-        inheritedSnapshot.set(inherited ? "" : null);
     }
 
     /** Returns whether a former member was {@linkplain #setAside set aside} here. */

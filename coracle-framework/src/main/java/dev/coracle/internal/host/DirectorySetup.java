@@ -121,8 +121,7 @@ final class DirectorySetup {
                     + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
                     + " directory");
         }
-        boolean holdsSnapshot = directory.holdsSnapshot();
-        if (holdsSnapshot && !(settings.mode instanceof Settings.Mode.Join)) {
+        if (directory.holdsSnapshot() && !(settings.mode instanceof Settings.Mode.Join)) {
             // The new cluster would delete it, and it may be the last copy of the state.
             throw new StorageException("there is a snapshot in " + directory.snapshots() + " and no file "
                     + ClusterFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
@@ -131,7 +130,6 @@ final class DirectorySetup {
         ClusterFile file = settings.mode instanceof Settings.Mode.Founders ? foundOrJoin() : newMember(deadlineNanos);
         directory.setFounder(
                 file.dialect() == Dialect.NATIVE && file.firstMembers().size() == 1);
-        directory.setInheritedSnapshot(holdsSnapshot);
         directory.setClusterFile(file);
         directory.setPromisedIncarnation(0);
         return file;

@@ -90,10 +90,12 @@ record DirectoryStorage(Settings<?, ?, ?> settings, World world, DataDirectory d
             directory.change(known ->
                     known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
         }
-        if (state == ClusterFile.State.JOINING && term == 0 && !directory.inheritedSnapshot()) {
+        if (state == ClusterFile.State.JOINING && term == 0) {
             // A node without a term keeps its snapshots, because its log may have been lost. This one has never been a
-            // member, so it can only have an unrecorded copy of a leader's, which takes the room for the next transfer.
-            stores.deleteSnapshots();
+            // member. A snapshot that names it is an unrecorded copy of a leader's, which takes the room for the next
+            // transfer. Any other was in the directory before it, and may be the last copy of a state.
+            ClusterFile self = directory.member();
+            stores.deleteSnapshotsNaming(self.id(), self.incarnation());
         }
     }
 
