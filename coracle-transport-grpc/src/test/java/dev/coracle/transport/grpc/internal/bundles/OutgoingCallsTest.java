@@ -16,10 +16,14 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OutgoingCallsTest {
     private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -35,6 +39,7 @@ class OutgoingCallsTest {
     private boolean heapIsFull;
     private int ended;
     private int bundles;
+    private int largestFrameBytes;
 
     private final OutgoingCalls calls = new OutgoingCalls(
             "node:1",
@@ -82,6 +87,7 @@ class OutgoingCallsTest {
             }
         }
         frames.add(kinds);
+        largestFrameBytes = Math.max(largestFrameBytes, CallPart.CODEC.encode(frame).length);
     }
 
     private CompletableFuture<byte[]> add(int kind, int bytes, long timeoutNanos, boolean inBundle) {
@@ -201,6 +207,24 @@ class OutgoingCallsTest {
                 add(6, 20_000, LONG_NANOS, true));
         timers.pass(0);
         assertThat(frames).containsExactly(List.of(3), List.of(4, 5));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"48, 48", "80, 80", "128, 128", "4096, 128"})
+    void bundlesGrowToTheSmallerOfTheirOwnLimitAndTheNodes(int nodeKib, int bundleKib) {
+        calls.allowBundles(nodeKib << 10);
+        Random random = new Random(nodeKib);
+        int count = 2_000;
+        ready = false;
+        for (int kind = 0; kind < count; kind++) {
+            var unused = add(kind, random.nextInt(2_000), LONG_NANOS, true);
+        }
+        ready = true;
+        calls.resume();
+        timers.pass(100 * MILLI_NANOS);
+        assertThat(List.copyOf(numbers.keySet()))
+                .isEqualTo(IntStream.range(0, count).boxed().toList());
+        assertThat(largestFrameBytes).isBetween((bundleKib << 10) * 9 / 10, bundleKib << 10);
     }
 
     @Test
