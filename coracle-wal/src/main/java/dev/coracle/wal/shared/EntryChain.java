@@ -1,0 +1,139 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.TermIndex;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A group's consecutive entries: the older ones in files, the newer ones in memory. Not thread-safe. */
+final class EntryChain {
+    /** The terms from the base, which is the entry before the first readable one, to the last entry. */
+    private final TermIndex terms;
+
+    /** Invariant: immutable and contiguous. The files hold only committed entries, and each ends behind the base. */
+    private List<EntryFile> files;
+
+    /** Invariant: exactly the entries behind both the base and the files. */
+    private List<Entry> tail;
+
+    EntryChain(EntryId base) {
+        this(new TermIndex(base), List.of(), List.of());
+    }
+
+    EntryChain(TermIndex terms, List<EntryFile> files, List<Entry> tail) {
+        this.terms = terms;
+        this.files = List.copyOf(files);
+        this.tail = new ArrayList<>(tail);
+    }
+
+    EntryChain copy() {
+        return new EntryChain(TermIndex.of(terms.toList(), lastIndex()), files, tail);
+    }
+
+    TermIndex terms() {
+        return terms;
+    }
+
+    List<EntryFile> files() {
+        return files;
+    }
+
+    List<Entry> tail() {
+        return tail;
+    }
+
+    long baseIndex() {
+        return terms.baseIndex();
+    }
+
+    long lastIndex() {
+        return terms.lastIndex();
+    }
+
+    /** Returns the index of the first entry in memory, or of the next entry if there is none. */
+    long tailIndex() {
+        return lastIndex() - tail.size() + 1;
+    }
+
+    /** Returns the entries in memory up to an index. */
+    List<Entry> tailUpTo(long index) {
+        return tail.subList(0, (int) Math.max(0, index + 1 - tailIndex()));
+    }
+
+    /** Appends an entry, which replaces those from its index on. These must all be in memory. */
+    void append(Entry entry) {
+        if (entry.index() <= lastIndex()) {
+            tail.subList((int) (entry.index() - tailIndex()), tail.size()).clear();
+        }
+        tail.add(entry);
+        terms.append(entry.index(), entry.term());
+    }
+
+    /** Forgets the entries up to an index, which must be in the chain. */
+    void release(long index) {
+        forgetTailUpTo(index);
+        terms.compact(index);
+        files = behindBase(files);
+    }
+
+    /** Uses the files that were written from an earlier copy of the group's chain, as far as they are still needed. */
+    void adopt(List<EntryFile> written) {
+        files = behindBase(written);
+        if (!files.isEmpty()) {
+            forgetTailUpTo(files.get(files.size() - 1).last());
+        }
+    }
+
+    /** Returns the file that holds an index, or null. */
+    @Nullable
+    EntryFile fileOf(long index) {
+        if (index <= baseIndex() || index >= tailIndex()) {
+            return null;
+        }
+        return files.stream().filter(file -> index <= file.last()).findFirst().orElseThrow();
+    }
+
+    long fileBytes() {
+        return files.stream().mapToLong(EntryFile::length).sum();
+    }
+
+    /** Implements {@link dev.coracle.node.LogStore#lowestWithin}. The entries of a span count as equally large. */
+    long lowestWithin(long low, long high, long bytes) {
+        long left = bytes;
+        long lowest = Math.min(high, lastIndex() + 1);
+        for (; lowest > Math.max(low, tailIndex()); lowest--) {
+            left -= FieldWriter.sizeOf(tail.get((int) (lowest - 1 - tailIndex()))) + EntryFiles.RECORD_HEAD_BYTES;
+            if (left < 0) {
+                return lowest;
+            }
+        }
+        for (int i = files.size() - 1; i >= 0; i--) {
+            List<EntryFile.Span> spans = files.get(i).spans();
+            for (int j = spans.size() - 1; j >= 0 && lowest > low; j--) {
+                EntryFile.Span span = spans.get(j);
+                long each = Math.max(1, (span.end() - span.start()) / (span.last() - span.first() + 1));
+                long count = Math.max(0, lowest - span.first());
+                if (count * each > left) {
+                    return Math.max(low, lowest - left / each);
+                }
+                left -= count * each;
+                lowest -= count;
+            }
+        }
+        return low;
+    }
+
+    private List<EntryFile> behindBase(List<EntryFile> all) {
+        return all.stream().filter(file -> file.last() > baseIndex()).toList();
+    }
+
+    private void forgetTailUpTo(long index) {
+        int count = tailUpTo(index).size();
+        if (count > 0) {
+            // A new list, so that the capacity shrinks as well.
+            tail = new ArrayList<>(tail.subList(count, tail.size()));
+        }
+    }
+}

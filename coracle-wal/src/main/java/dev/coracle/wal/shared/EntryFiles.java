@@ -1,0 +1,213 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.raft.Entry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+
+/**
+ * Reads and writes the files {@code groups/KEY/FIRST.entries}. A file is a version byte, followed by a length, a
+ * checksum and the encoding of each entry. Files are open only during a call, so each thread needs one descriptor.
+ */
+final class EntryFiles {
+    /** What a file adds to the encoding of an entry. */
+    static final int RECORD_HEAD_BYTES = 8;
+
+    private static final int VERSION = 1;
+    private static final int SPAN_BYTES = 64 << 10;
+    private static final Pattern KEY = Pattern.compile("[0-9a-f]{16}");
+    private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}\\.entries");
+    private static final int HEX = 16;
+
+    private final Disk disk;
+    private final Path directory;
+    private final int fileBytes;
+    private final int spanBytes;
+
+    EntryFiles(Disk disk, Path directory, int fileBytes) {
+        this.disk = disk;
+        this.directory = directory;
+        this.fileBytes = fileBytes;
+        this.spanBytes = Math.min(SPAN_BYTES, fileBytes / 2);
+    }
+
+    Path directoryOf(long key) {
+        return directory.resolve(String.format(Locale.ROOT, "%016x", key));
+    }
+
+    Path pathOf(long key, long first) {
+        return directoryOf(key).resolve(String.format(Locale.ROOT, "%016x.entries", first));
+    }
+
+    /** Returns the keys of the groups that have a directory. */
+    List<Long> keys() throws IOException {
+        return disk.list(directory).stream()
+                .filter(KEY.asMatchPredicate())
+                .map(name -> Long.parseUnsignedLong(name, HEX))
+                .toList();
+    }
+
+    boolean hasRoomFor(long bytes) throws IOException {
+        return disk.usableSpace(directory) >= bytes;
+    }
+
+    /**
+     * Appends entries durably, and returns the group's files as they are then.
+     *
+     * @param entries consecutive entries behind those of {@code files}
+     */
+    List<EntryFile> append(long key, List<EntryFile> files, List<Entry> entries) throws GroupStorageException {
+        List<EntryFile> result = new ArrayList<>(files);
+        for (int done = 0; done < entries.size(); ) {
+            long index = entries.get(done).index();
+            List<EntryFile.Span> spans = new ArrayList<>();
+            if (!result.isEmpty() && result.get(result.size() - 1).length() < fileBytes) {
+                spans.addAll(result.remove(result.size() - 1).spans());
+            }
+            Path path = pathOf(key, spans.isEmpty() ? index : spans.get(0).first());
+            try {
+                done += appendToFile(key, path, spans, entries.subList(done, entries.size()));
+            } catch (IOException e) {
+                throw failed(key, "write", path, e);
+            }
+            result.add(new EntryFile(spans));
+        }
+        return result;
+    }
+
+    /** Appends entries until the file is full, adds them to {@code spans}, and returns their number. */
+    private int appendToFile(long key, Path path, List<EntryFile.Span> spans, List<Entry> entries) throws IOException {
+        boolean isNew = spans.isEmpty();
+        long position = isNew ? 0 : spans.get(spans.size() - 1).end();
+        if (isNew) {
+            disk.createDurably(directoryOf(key));
+        }
+        int count = 0;
+        try (DiskFile file = disk.open(path, isNew ? Disk.Mode.CREATE_OR_TRUNCATE : Disk.Mode.WRITE)) {
+            requireLength(file, position);
+            FieldWriter out = new FieldWriter();
+            FieldWriter scratch = new FieldWriter();
+            while (count < entries.size() && position < fileBytes) {
+                long first = entries.get(count).index();
+                long start = position;
+                if (!spans.isEmpty() && position - spans.get(spans.size() - 1).start() < spanBytes) {
+                    EntryFile.Span partial = spans.remove(spans.size() - 1);
+                    first = partial.first();
+                    start = partial.start();
+                }
+                if (position == 0) {
+                    out.int8(VERSION);
+                }
+                long limit = Math.min(start + spanBytes, fileBytes);
+                do {
+                    byte[] bytes = scratch.entry(entries.get(count++)).take();
+                    out.int32(bytes.length).int32(checksum(key, bytes)).raw(bytes);
+                } while (count < entries.size() && position + out.size() < limit);
+                byte[] chunk = out.take();
+                file.write(ByteBuffer.wrap(chunk), position);
+                position += chunk.length;
+                spans.add(new EntryFile.Span(first, entries.get(count - 1).index(), start, position));
+            }
+            file.sync();
+        }
+        if (isNew) {
+            disk.syncDirectory(directoryOf(key));
+        }
+        return count;
+    }
+
+    /** Reads and verifies all entries of a span. */
+    List<Entry> read(long key, EntryFile file, EntryFile.Span span) throws GroupStorageException {
+        Path path = pathOf(key, file.first());
+        try (DiskFile open = disk.open(path, Disk.Mode.READ)) {
+            requireLength(open, span.end());
+            byte[] bytes = new byte[Math.toIntExact(span.end() - span.start())];
+            open.read(ByteBuffer.wrap(bytes), span.start());
+            return decode(key, span, bytes);
+        } catch (IOException e) {
+            throw failed(key, "read the bytes " + span.start() + " to " + span.end() + " of", path, e);
+        }
+    }
+
+    static List<Entry> decode(long key, EntryFile.Span span, byte[] bytes) throws IOException {
+        FieldReader in = new FieldReader(bytes);
+        if (span.start() == 0) {
+            in.version(VERSION);
+        }
+        List<Entry> entries = new ArrayList<>();
+        for (long index = span.first(); index <= span.last(); index++) {
+            int length = in.int32();
+            int checksum = in.int32();
+            byte[] record = in.raw(length);
+            FieldReader.expect(checksum == checksum(key, record), "a matching checksum");
+            Entry entry = new FieldReader(record).entry();
+            FieldReader.expect(entry.index() == index, "consecutive indexes");
+            entries.add(entry);
+        }
+        in.end();
+        return entries;
+    }
+
+    /** Cuts a file to its valid length. The cut need not be durable, since nothing behind that length is ever read. */
+    void cut(long key, EntryFile file) throws GroupStorageException {
+        Path path = pathOf(key, file.first());
+        try (DiskFile open = disk.open(path, Disk.Mode.WRITE)) {
+            requireLength(open, file.length());
+            if (open.size() > file.length()) {
+                open.truncate(file.length());
+            }
+        } catch (IOException e) {
+            throw failed(key, "open", path, e);
+        }
+    }
+
+    /** Deletes a group's entry files, except those in {@code kept}. Files of other kinds stay. */
+    void deleteExcept(long key, List<EntryFile> kept) throws IOException {
+        if (!disk.exists(directoryOf(key))) {
+            return;
+        }
+        Set<Path> paths = new HashSet<>();
+        kept.forEach(file -> paths.add(pathOf(key, file.first())));
+        for (String name : disk.list(directoryOf(key))) {
+            Path path = directoryOf(key).resolve(name);
+            if (NAME.matcher(name).matches() && !paths.contains(path)) {
+                disk.delete(path);
+            }
+        }
+    }
+
+    /** Deletes the entry files of a dropped group, and its directory if nothing else is in it. */
+    void deleteGroup(long key) throws IOException {
+        deleteExcept(key, List.of());
+        if (disk.exists(directoryOf(key)) && disk.list(directoryOf(key)).isEmpty()) {
+            disk.delete(directoryOf(key));
+        }
+    }
+
+    private static void requireLength(DiskFile file, long length) throws IOException {
+        if (file.size() < length) {
+            throw new IOException("expected at least " + length + " bytes, found " + file.size());
+        }
+    }
+
+    /** Covers the key as well, so that another group's file is not taken for this one's. */
+    private static int checksum(long key, byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(ByteBuffer.allocate(Long.BYTES).putLong(key).flip());
+        checksum.update(bytes);
+        return (int) checksum.getValue();
+    }
+
+    private static GroupStorageException failed(long key, String action, Path path, IOException cause) {
+        return new GroupStorageException(key, "cannot " + action + " " + path + " (" + cause + ")", cause);
+    }
+}

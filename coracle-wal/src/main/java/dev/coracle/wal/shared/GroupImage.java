@@ -1,0 +1,26 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A private copy of a group's log at one index of the journal, as a summary stores it.
+ *
+ * @param snapshots the snapshot records, by ascending index
+ * @param received a leader's snapshot that is not committed yet, or null
+ */
+record GroupImage(
+        long key,
+        HardState state,
+        List<SnapshotMetadata> snapshots,
+        EntryChain chain,
+        @Nullable Received received) {
+    /** A leader's snapshot and the entries behind it. They replace the log when a hard state commits the snapshot. */
+    record Received(SnapshotMetadata snapshot, EntryChain chain) {
+        Received copy() {
+            return new Received(snapshot, chain.copy());
+        }
+    }
+}

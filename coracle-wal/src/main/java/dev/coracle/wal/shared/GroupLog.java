@@ -1,0 +1,295 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.raft.Check;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What memory holds of one group's log. Thread-safe; no method touches the disk.
+ *
+ * <p>Each change names the current <em>round</em> of housekeeping. The first change in a round saves an image of the
+ * group. Housekeeping therefore sees all groups as they were when the round began, and no write visits them all.
+ */
+final class GroupLog {
+    /** Older snapshot records are forgotten even if the group releases nothing. */
+    private static final int KEPT_SNAPSHOTS = 16;
+
+    private final long key;
+
+    /** Invariant: the commit index lies between the base and the last index of {@link #chain}. */
+    private HardState state = HardState.EMPTY;
+
+    /** Invariant: sorted by index, and each record matches an entry or the base of {@link #chain}. */
+    private final List<SnapshotMetadata> snapshots = new ArrayList<>();
+
+    private EntryChain chain = new EntryChain(SnapshotMetadata.EMPTY.id());
+
+    /** Invariant: its index is above the commit index. */
+    private GroupImage.@Nullable Received received;
+
+    /** The last round for which an image was saved, or in which the group was created. */
+    private long imageRound;
+
+    private @Nullable GroupImage image;
+
+    /** The round in which the group was dropped, or {@link Long#MAX_VALUE}. */
+    private long droppedRound = Long.MAX_VALUE;
+
+    private @Nullable GroupStorageException failure;
+
+    GroupLog(long key, long round) {
+        this.key = key;
+        this.imageRound = round;
+    }
+
+    GroupLog(GroupImage from) {
+        this.key = from.key();
+        this.state = from.state();
+        this.snapshots.addAll(from.snapshots());
+        this.chain = from.chain();
+        this.received = from.received();
+    }
+
+    long key() {
+        return key;
+    }
+
+    /**
+     * Appends entries and then a hard state, or changes nothing if they do not continue the log.
+     *
+     * @return false if only the commit index is new, and it covers no further snapshot
+     */
+    synchronized boolean append(long round, HardState next, List<Entry> entries) {
+        beforeChange(round);
+        GroupImage.Received pending = received;
+        if (pending != null
+                && !entries.isEmpty()
+                && entries.get(0).index() <= pending.snapshot().index()) {
+            pending = null;
+        }
+        EntryChain target = pending == null ? chain : pending.chain();
+        long last = requireContinuation(target, entries);
+        boolean installs =
+                pending != null && next.commit() >= pending.snapshot().index();
+        if (!next.isEmpty()) {
+            requireProgress(next, pending == null || installs ? last : chain.lastIndex());
+        }
+
+        received = pending;
+        for (Entry entry : entries) {
+            target.append(entry);
+        }
+        if (!entries.isEmpty() && pending == null) {
+            snapshots.removeIf(snapshot -> !chain.terms().holds(snapshot.id()));
+        }
+        if (pending != null && installs) {
+            chain = target;
+            snapshots.clear();
+            snapshots.add(pending.snapshot());
+            received = null;
+        }
+        boolean mustSync = !entries.isEmpty();
+        if (!next.isEmpty()) {
+            mustSync |= next.term() != state.term()
+                    || next.vote() != state.vote()
+                    || newestSnapshot(next.commit()) > state.commit();
+            state = next;
+        }
+        return mustSync;
+    }
+
+    /** Records a snapshot, and tells whether that changed anything. */
+    synchronized boolean appendSnapshot(long round, SnapshotMetadata snapshot) {
+        beforeChange(round);
+        Check.that(snapshot.index() > 0, "a snapshot at index %d covers nothing", snapshot.index());
+        if (snapshot.index() < chain.baseIndex()) {
+            return false;
+        }
+        if (!chain.terms().holds(snapshot.id())) {
+            Check.that(
+                    snapshot.index() > state.commit(),
+                    "the snapshot at index %d contradicts a committed entry of group %d",
+                    snapshot.index(),
+                    key);
+            received = new GroupImage.Received(snapshot, new EntryChain(snapshot.id()));
+            return true;
+        }
+        received = null;
+        snapshots.removeIf(other -> other.index() == snapshot.index());
+        snapshots.add(snapshot);
+        snapshots.sort(Comparator.comparingLong(SnapshotMetadata::index));
+        if (snapshots.size() > KEPT_SNAPSHOTS && snapshots.get(1).index() <= state.commit()) {
+            snapshots.remove(0);
+        }
+        return true;
+    }
+
+    /** Forgets a received snapshot that is not committed, and tells whether there was one. */
+    synchronized boolean abandonReceived(long round) {
+        if (received == null) {
+            return false;
+        }
+        beforeChange(round);
+        received = null;
+        return true;
+    }
+
+    /** Forgets the entries up to an index, and returns the size of the files that are no longer needed. */
+    synchronized long release(long round, long index) {
+        if (index <= chain.baseIndex()) {
+            return 0;
+        }
+        long covered = newestSnapshot(state.commit());
+        Check.that(index <= covered, "group %d released up to %d, but its snapshot is at %d", key, index, covered);
+        beforeChange(round);
+        long before = chain.fileBytes();
+        chain.release(index);
+        snapshots.removeIf(snapshot -> snapshot.index() < index);
+        return before - chain.fileBytes();
+    }
+
+    synchronized void drop(long round) {
+        beforeChange(round);
+        droppedRound = round;
+        state = HardState.EMPTY;
+        snapshots.clear();
+        chain = new EntryChain(SnapshotMetadata.EMPTY.id());
+        received = null;
+        failure = null;
+    }
+
+    synchronized boolean isDropped() {
+        return droppedRound != Long.MAX_VALUE;
+    }
+
+    synchronized boolean wasDroppedBefore(long round) {
+        return droppedRound < round;
+    }
+
+    /** Returns the group as it was when a round began, or null if it did not exist. Called once in each round. */
+    synchronized @Nullable GroupImage takeImage(long round) {
+        saveImage(round);
+        GroupImage taken = image;
+        image = null;
+        return taken;
+    }
+
+    /** Returns a copy of the group as it is now. */
+    synchronized GroupImage copy() {
+        return new GroupImage(
+                key, state, List.copyOf(snapshots), chain.copy(), received == null ? null : received.copy());
+    }
+
+    /** Frees the memory of entries that housekeeping has written to files. */
+    synchronized void adopt(List<EntryFile> written) {
+        if (!isDropped()) {
+            chain.adopt(written);
+        }
+    }
+
+    synchronized List<EntryFile> files() {
+        return chain.files();
+    }
+
+    synchronized List<EntryId> terms() {
+        return chain.terms().toList();
+    }
+
+    /** Returns the file that holds an entry, or null if the entry is in memory or not in the log. */
+    synchronized @Nullable EntryFile fileOf(long index) {
+        return chainOf(index).fileOf(index);
+    }
+
+    /** Returns the file that holds the page's next entry. If no file does, fills the page from memory instead. */
+    synchronized @Nullable EntryFile fillOrLocate(Page page) {
+        EntryChain source = chainOf(page.next());
+        if (page.next() >= source.tailIndex()) {
+            page.fill(source.tail());
+        }
+        return page.isFull() || page.next() >= source.tailIndex() ? null : source.fileOf(page.next());
+    }
+
+    synchronized long lowestWithin(long low, long high, long bytes) {
+        return chainOf(high - 1).lowestWithin(low, high, bytes);
+    }
+
+    synchronized @Nullable GroupStorageException failure() {
+        return failure;
+    }
+
+    /** Sets or clears the reason why the group cannot be used. */
+    synchronized void setFailure(@Nullable GroupStorageException reason) {
+        failure = isDropped() ? null : reason;
+    }
+
+    synchronized void requireUsable() throws GroupStorageException {
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private EntryChain chainOf(long index) {
+        return received != null && index > received.snapshot().index() ? received.chain() : chain;
+    }
+
+    private long newestSnapshot(long commit) {
+        long newest = 0;
+        for (SnapshotMetadata snapshot : snapshots) {
+            newest = snapshot.index() <= commit ? snapshot.index() : newest;
+        }
+        return newest;
+    }
+
+    private void beforeChange(long round) {
+        Check.that(!isDropped(), "group %d was dropped, and its key must not be used again", key);
+        saveImage(round);
+    }
+
+    private void saveImage(long round) {
+        if (imageRound < round) {
+            imageRound = round;
+            image = isDropped() ? null : copy();
+        }
+    }
+
+    /** Returns the last index that the chain will have with the entries. */
+    private long requireContinuation(EntryChain target, List<Entry> entries) {
+        if (entries.isEmpty()) {
+            return target.lastIndex();
+        }
+        long index = entries.get(0).index() - 1;
+        Check.that(
+                index >= state.commit() && index <= target.lastIndex(),
+                "entry %d does not continue group %d, which is committed up to %d and ends at %d",
+                index + 1,
+                key,
+                state.commit(),
+                target.lastIndex());
+        long term = target.terms().term(index);
+        for (Entry entry : entries) {
+            Check.that(
+                    entry.index() == index + 1 && entry.term() >= term,
+                    "entry %d of term %d does not follow entry %d of term %d",
+                    entry.index(),
+                    entry.term(),
+                    index,
+                    term);
+            index = entry.index();
+            term = entry.term();
+        }
+        return index;
+    }
+
+    private void requireProgress(HardState next, long lastIndex) {
+        boolean keepsVote = next.term() > state.term() || state.vote() == 0 || next.vote() == state.vote();
+        if (next.term() < state.term() || !keepsVote || next.commit() < state.commit() || next.commit() > lastIndex) {
+            throw Check.fail("%s does not follow %s in group %d, which ends at %d", next, state, key, lastIndex);
+        }
+    }
+}

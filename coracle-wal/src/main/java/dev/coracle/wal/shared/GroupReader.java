@@ -1,0 +1,91 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads and recovers single groups. Any thread may use it, and it holds no lock while it waits for the disk. */
+final class GroupReader {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupReader.class);
+
+    private final EntryFiles files;
+    private final SnapshotStore snapshots;
+
+    GroupReader(EntryFiles files, SnapshotStore snapshots) {
+        this.files = files;
+        this.snapshots = snapshots;
+    }
+
+    List<Entry> read(GroupLog group, long low, long high, long maxSize) throws GroupStorageException {
+        group.requireUsable();
+        Page page = new Page(low, high, maxSize);
+        for (EntryFile file = group.fillOrLocate(page); file != null; file = group.fillOrLocate(page)) {
+            try {
+                page.fill(files.read(group.key(), file, file.spanOf(page.next())));
+            } catch (GroupStorageException e) {
+                if (group.fileOf(page.next()) == null) {
+                    // The entries were released during the read, and housekeeping has deleted their file.
+                    return List.of();
+                }
+                group.setFailure(e);
+                throw e;
+            }
+        }
+        return page.entries();
+    }
+
+    /** Recovers a group. One that has failed is usable again if all its entries can be read now. */
+    LogStore.Recovered recover(GroupLog group) throws GroupStorageException {
+        GroupImage image = group.copy();
+        EntryChain chain = image.chain();
+        if (group.failure() != null) {
+            verify(group.key(), chain);
+            group.setFailure(null);
+        }
+        SnapshotMetadata snapshot = newestSnapshot(image);
+        return new LogStore.Recovered(
+                image.state(), snapshot, chain.terms().listBehind(snapshot.id()), chain.lastIndex());
+    }
+
+    private void verify(long key, EntryChain chain) throws GroupStorageException {
+        for (EntryFile file : chain.files()) {
+            for (EntryFile.Span span : file.spans()) {
+                if (span.last() > chain.baseIndex()) {
+                    files.read(key, file, span);
+                }
+            }
+        }
+    }
+
+    /** Returns the newest committed snapshot that can be opened. An older one will do, since the log follows it. */
+    private SnapshotMetadata newestSnapshot(GroupImage image) throws GroupStorageException {
+        Exception problem = null;
+        for (int i = image.snapshots().size() - 1; i >= 0; i--) {
+            SnapshotMetadata snapshot = image.snapshots().get(i);
+            if (snapshot.index() <= image.state().commit()) {
+                try {
+                    snapshots.open(image.key(), snapshot.id()).close();
+                    return snapshot;
+                } catch (StorageException | IOException e) {
+                    LOG.warn("group {} cannot use its snapshot {}: {}", image.key(), snapshot.id(), e.getMessage());
+                    problem = problem == null ? e : problem;
+                }
+            }
+        }
+        long base = image.chain().baseIndex();
+        if (base == 0) {
+            return SnapshotMetadata.EMPTY;
+        }
+        Exception cause = problem == null ? new IOException("none is recorded") : problem;
+        throw new GroupStorageException(
+                image.key(),
+                "it begins behind index " + base + ", and no snapshot covers that (" + cause.getMessage() + ")",
+                cause);
+    }
+}

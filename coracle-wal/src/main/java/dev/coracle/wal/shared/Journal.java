@@ -1,0 +1,168 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.HardState;
+import dev.coracle.wal.WalLogStore;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the records of all groups, and writes them as entries of a {@link WalLogStore}. The first failure is final.
+ * Not thread-safe, except for {@link #hasFailed}.
+ */
+final class Journal {
+    /** The term of all entries of the journal. */
+    static final long TERM = 1;
+
+    /** The records of one sync are split into entries of this size, unless a single record is larger. */
+    private static final int ENTRY_BYTES = 1 << 20;
+
+    /** An upper bound for what the log adds to the last, partly filled entry, and for the record of a summary. */
+    private static final int SLACK_BYTES = 512;
+
+    private final WalLogStore wal;
+    private final long walGroup;
+    private final int entryBytes;
+
+    /** The next entry. Invariant: it is empty or starts with the version, and it fits into the log. */
+    private final FieldWriter next = new FieldWriter();
+
+    private long lastIndex;
+
+    /**
+     * The last durable entry. The journal's commit index never exceeds it: the log refuses to open if a commit index
+     * survives a crash and its entry does not.
+     */
+    private long syncedIndex;
+
+    /** The size of the records behind the recorded summary, each with {@link JournalRecords#HEAP_BYTES}. */
+    private long weight;
+
+    private volatile @Nullable StorageException failure;
+
+    Journal(WalLogStore wal, long walGroup, long lastIndex, long weight) {
+        this.wal = wal;
+        this.walGroup = walGroup;
+        this.entryBytes = Math.min(ENTRY_BYTES, wal.maxEntryBytes());
+        this.lastIndex = lastIndex;
+        this.syncedIndex = lastIndex;
+        this.weight = weight;
+    }
+
+    int maxRecordBytes() {
+        return wal.maxEntryBytes() - 1;
+    }
+
+    long weight() {
+        return weight;
+    }
+
+    boolean hasFailed() {
+        return failure != null;
+    }
+
+    void requireUsable() throws StorageException {
+        StorageException first = failure;
+        if (first != null) {
+            throw first;
+        }
+    }
+
+    boolean makeRoom(long bytes) throws StorageException {
+        long total = next.size() + bytes;
+        // Two consecutive entries hold at least entryBytes together, which bounds the number of their headers.
+        long needed = total + (total / entryBytes + 1) * SLACK_BYTES;
+        try {
+            return wal.makeRoom(walGroup, needed);
+        } catch (StorageException e) {
+            throw fail(e);
+        }
+    }
+
+    void add(byte[] record) throws StorageException {
+        begin(record.length);
+        next.raw(record);
+    }
+
+    void add(long key, Entry entry) throws StorageException {
+        begin(JournalRecords.HEAD_BYTES + FieldWriter.sizeOf(entry));
+        JournalRecords.entry(next, key, entry);
+    }
+
+    /** Makes all records durable. */
+    void sync() throws StorageException {
+        flush();
+        if (syncedIndex < lastIndex) {
+            try {
+                wal.sync();
+            } catch (StorageException e) {
+                throw fail(e);
+            }
+            syncedIndex = lastIndex;
+        }
+    }
+
+    /** Makes all records durable, and returns an index that covers them and that no earlier summary has. */
+    long cut() throws StorageException {
+        begin(0);
+        sync();
+        return lastIndex;
+    }
+
+    /** Records the summary at {@code index}, whose file is durable, and releases the entries that it covers. */
+    void recordSummary(long index, long coveredWeight) throws StorageException {
+        // The waiting records share the sync of the summary record.
+        flush();
+        try {
+            wal.append(walGroup, new HardState(TERM, 0, syncedIndex), List.of());
+            wal.appendSnapshot(walGroup, Summary.metadata(index));
+            wal.syncCommit();
+            wal.release(walGroup, index);
+        } catch (StorageException e) {
+            throw fail(e);
+        }
+        syncedIndex = lastIndex;
+        weight -= coveredWeight;
+    }
+
+    /** Makes all records durable, unless the journal has failed, and closes the log. */
+    void close() throws StorageException {
+        try (WalLogStore closing = wal) {
+            if (failure == null) {
+                flush();
+                closing.sync();
+            }
+        }
+    }
+
+    private void begin(int recordBytes) throws StorageException {
+        if (next.size() + recordBytes > entryBytes) {
+            flush();
+        }
+        if (next.size() == 0) {
+            next.int8(JournalRecords.VERSION);
+        }
+        weight += recordBytes + JournalRecords.HEAP_BYTES;
+    }
+
+    /** Appends the next entry. The log syncs by itself if it would exceed its limit of bytes between two syncs. */
+    private void flush() throws StorageException {
+        if (next.size() == 0) {
+            return;
+        }
+        Entry entry = new Entry(TERM, ++lastIndex, EntryType.NORMAL, next.take());
+        try {
+            wal.append(walGroup, new HardState(TERM, 0, syncedIndex), List.of(entry));
+        } catch (StorageException e) {
+            throw fail(e);
+        }
+    }
+
+    /** Refuses all further writes, and returns the reason. */
+    StorageException fail(StorageException cause) {
+        failure = cause;
+        return cause;
+    }
+}

@@ -1,0 +1,78 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.raft.Check;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** The format of a journal entry: a version byte, then records. Each is a type byte, a group's key and a body. */
+final class JournalRecords {
+    static final int VERSION = 1;
+
+    /** The size of a record's type and key. */
+    static final int HEAD_BYTES = 9;
+
+    /** The heap that a record is assumed to take beside its bytes, so that tiny entries cannot exhaust the memory. */
+    static final int HEAP_BYTES = 48;
+
+    private static final int ENTRY = 1;
+    private static final int STATE = 2;
+    private static final int SNAPSHOT = 3;
+    private static final int ABANDON = 4;
+    private static final int DROP = 5;
+
+    private JournalRecords() {}
+
+    static void entry(FieldWriter out, long key, Entry entry) {
+        out.int8(ENTRY).int64(key).entry(entry);
+    }
+
+    static byte[] state(long key, HardState state) {
+        return head(STATE, key).state(state).take();
+    }
+
+    static byte[] snapshot(long key, SnapshotMetadata snapshot) {
+        return head(SNAPSHOT, key).snapshot(snapshot).take();
+    }
+
+    /** Encodes that a recovery ignored the group's received snapshot, because it was not committed. */
+    static byte[] abandon(long key) {
+        return head(ABANDON, key).take();
+    }
+
+    static byte[] drop(long key) {
+        return head(DROP, key).take();
+    }
+
+    /** Applies the records of one journal entry to the groups, and returns their number. */
+    static int replay(byte[] data, Map<Long, GroupLog> groups) throws IOException {
+        FieldReader in = new FieldReader(data);
+        in.version(VERSION);
+        int records = 0;
+        try {
+            for (; in.hasMore(); records++) {
+                int type = in.int8();
+                long key = in.int64();
+                GroupLog group = groups.computeIfAbsent(key, absent -> new GroupLog(key, 0));
+                switch (type) {
+                    case ENTRY -> group.append(0, HardState.EMPTY, List.of(in.entry()));
+                    case STATE -> group.append(0, in.state(), List.of());
+                    case SNAPSHOT -> group.appendSnapshot(0, in.snapshot());
+                    case ABANDON -> group.abandonReceived(0);
+                    case DROP -> groups.remove(key);
+                    default -> throw new IOException("damaged data: unknown record type " + type);
+                }
+            }
+        } catch (Check.BrokenInvariantException e) {
+            throw new IOException("contradictory records: " + e.getMessage(), e);
+        }
+        return records;
+    }
+
+    private static FieldWriter head(int type, long key) {
+        return new FieldWriter().int8(type).int64(key);
+    }
+}

@@ -1,0 +1,169 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.Directories;
+import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.WalLogStore;
+import dev.coracle.wal.WalOptions;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens a shared log: reads the summary, replays the journal, and cuts the groups' files to their valid lengths. */
+final class Opening {
+    private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
+
+    /** The journal's metadata unless the options have some, so that a single member's log is refused. */
+    private static final String METADATA = "coracle shared log";
+
+    private static final int PAGE_BYTES = 1 << 20;
+
+    private final Disk disk;
+    private final Path directory;
+    private final Path walDirectory;
+    private final Path summaryDirectory;
+    private final Path groupsDirectory;
+    private final SharedLogOptions options;
+    private final long walGroup;
+    private final Map<Long, GroupLog> groups = new ConcurrentHashMap<>();
+
+    Opening(Disk disk, Path directory, SharedLogOptions options) {
+        this.disk = disk;
+        this.directory = directory;
+        this.walDirectory = directory.resolve("log").resolve("wal");
+        this.summaryDirectory = directory.resolve("log").resolve("snap");
+        this.groupsDirectory = directory.resolve("groups");
+        this.options = options;
+        this.walGroup = options.journal().group();
+    }
+
+    SharedLogStore open(SnapshotStore snapshots) throws StorageException {
+        requireJournal();
+        WalOptions walOptions = options.journal();
+        if (walOptions.metadata() == null) {
+            walOptions = walOptions.withMetadata(Bytes.of(METADATA.getBytes(StandardCharsets.UTF_8)));
+        }
+        FileSnapshotStore summaries = FileSnapshotStore.open(disk, summaryDirectory, walGroup);
+        WalLogStore wal = WalLogStore.open(disk, walDirectory, summaries, walOptions);
+        try {
+            LogStore.Recovered found = wal.recover(walGroup);
+            readSummary(summaries, found.snapshot());
+            long weight = replay(wal, found.snapshot().index() + 1, found.lastIndex());
+            EntryFiles files = new EntryFiles(disk, groupsDirectory, options.fileBytes());
+            tidy(files);
+            return new SharedLogStore(
+                    wal,
+                    new Journal(wal, walGroup, found.lastIndex(), weight),
+                    groups,
+                    new GroupReader(files, snapshots),
+                    new SharedHousekeeping(wal.housekeeping(), summaries, files, groups, options),
+                    options);
+        } catch (StorageException | RuntimeException | Error e) {
+            try {
+                wal.close();
+            } catch (StorageException closing) {
+                e.addSuppressed(closing);
+            }
+            throw e;
+        }
+    }
+
+    /** Refuses to begin a new journal beside existing groups, which would all come back empty. */
+    private void requireJournal() throws StorageException {
+        try {
+            if (!Directories.contents(disk, groupsDirectory).isEmpty()
+                    && Directories.contents(disk, walDirectory).stream().noneMatch(name -> name.endsWith(".wal"))) {
+                throw new IOException("it has no segments, but " + groupsDirectory + " holds groups");
+            }
+        } catch (IOException e) {
+            throw unusable("the journal in " + walDirectory, e);
+        }
+    }
+
+    private void readSummary(SnapshotStore summaries, SnapshotMetadata summary) throws StorageException {
+        if (summary.index() == 0) {
+            return;
+        }
+        try (SnapshotStore.Source source = summaries.open(walGroup, summary.id())) {
+            for (GroupImage image : Summary.read(source.data())) {
+                groups.put(image.key(), new GroupLog(image));
+            }
+        } catch (IOException e) {
+            throw unusable("the summary at index " + summary.index() + " in " + summaryDirectory, e);
+        }
+    }
+
+    /** Applies the journal's entries to the groups, and returns their {@linkplain Journal#weight weight}. */
+    private long replay(WalLogStore wal, long first, long last) throws StorageException {
+        long weight = 0;
+        long next = first;
+        try {
+            while (next <= last) {
+                List<Entry> page = wal.read(walGroup, next, last + 1, PAGE_BYTES);
+                FieldReader.expect(!page.isEmpty(), "this entry to exist");
+                for (Entry entry : page) {
+                    byte[] data = Objects.requireNonNullElse(entry.data(), new byte[0]);
+                    weight += data.length + (long) JournalRecords.replay(data, groups) * JournalRecords.HEAP_BYTES;
+                    next++;
+                }
+            }
+        } catch (IOException e) {
+            throw unusable("entry " + next + " of the journal in " + walDirectory, e);
+        }
+        return weight;
+    }
+
+    /** Removes what an interrupted round left behind. Nothing is deleted from a group that has failed. */
+    private void tidy(EntryFiles files) throws StorageException {
+        List<Long> keys;
+        try {
+            // An earlier start may have created the directory, and failed before it synced the parent.
+            disk.createDurably(directory);
+            disk.createDurably(groupsDirectory);
+            keys = files.keys();
+        } catch (IOException e) {
+            throw unusable("the directory " + groupsDirectory, e);
+        }
+        for (GroupLog group : groups.values()) {
+            try {
+                for (EntryFile file : group.files()) {
+                    files.cut(group.key(), file);
+                }
+            } catch (GroupStorageException e) {
+                LOG.error("{}", e.getMessage());
+                group.setFailure(e);
+            }
+        }
+        for (long key : keys) {
+            GroupLog group = groups.get(key);
+            try {
+                if (group == null) {
+                    files.deleteGroup(key);
+                } else if (group.failure() == null) {
+                    files.deleteExcept(key, group.files());
+                }
+            } catch (IOException e) {
+                SharedHousekeeping.warnOfLeftovers(files.directoryOf(key), e);
+            }
+        }
+    }
+
+    private static StorageException unusable(String what, IOException cause) {
+        return new StorageException(
+                "cannot use " + what + " (" + cause + "). Start the version that wrote it, repair the disk or restore"
+                        + " the files; otherwise replace this host under a new id",
+                cause);
+    }
+}

@@ -1,0 +1,45 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.raft.Entry;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The result of one read while it is collected: consecutive entries within a size, but at least one. */
+final class Page {
+    private final List<Entry> entries = new ArrayList<>();
+    private final long high;
+    private long next;
+    private long bytesLeft;
+    private boolean overflowed;
+
+    Page(long low, long high, long maxSize) {
+        this.next = low;
+        this.high = high;
+        this.bytesLeft = maxSize;
+    }
+
+    long next() {
+        return next;
+    }
+
+    boolean isFull() {
+        return overflowed || next >= high;
+    }
+
+    List<Entry> entries() {
+        return entries;
+    }
+
+    /** Takes what fits from consecutive entries, which must not start behind {@link #next}. */
+    void fill(List<Entry> source) {
+        while (!isFull() && !source.isEmpty() && next - source.get(0).index() < source.size()) {
+            Entry entry = source.get((int) (next - source.get(0).index()));
+            bytesLeft -= entry.encodedSize();
+            overflowed = bytesLeft < 0 && !entries.isEmpty();
+            if (!overflowed) {
+                entries.add(entry);
+                next++;
+            }
+        }
+    }
+}

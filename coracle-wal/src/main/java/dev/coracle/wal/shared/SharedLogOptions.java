@@ -1,0 +1,30 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.wal.WalOptions;
+
+/**
+ * The thresholds of a {@link SharedLogStore}.
+ *
+ * @param journal how the journal is written
+ * @param summaryBytes housekeeping writes a summary when the journal has grown by this much, and
+ *     {@link SharedLogStore#makeRoom} refuses at twice as much. Each record also counts for its overhead on the heap.
+ * @param fileBytes a group's next entry begins a new file when the last one has reached this length
+ * @param minFilingBytes a group's committed entries stay in the summary while they are smaller than this together
+ */
+public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
+    /** The journal's defaults, a summary every 32 MiB, and files of 8 MiB that grow by at least 2 KiB. */
+    public static final SharedLogOptions DEFAULTS = new SharedLogOptions(WalOptions.DEFAULTS, 32 << 20, 8 << 20, 2048);
+
+    /** Checks the numbers. */
+    public SharedLogOptions {
+        requirePositive("summaryBytes", summaryBytes);
+        requirePositive("fileBytes", fileBytes);
+        requirePositive("minFilingBytes", minFilingBytes);
+    }
+
+    private static void requirePositive(String name, long value) {
+        if (value <= 0) {
+            throw new IllegalArgumentException(name + " " + value + " must be positive");
+        }
+    }
+}

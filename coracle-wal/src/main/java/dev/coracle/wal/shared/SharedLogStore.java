@@ -1,0 +1,328 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.Agent;
+import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.WalLogStore;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The logs of many groups, which share each sync. All records go to one journal and stay in memory, until
+ * {@linkplain #housekeeping housekeeping} has moved them to the groups' files or into a summary.
+ *
+ * <p>A {@link GroupStorageException} concerns one group, and the others can go on. Any other {@link StorageException}
+ * is a failure of the journal, and every later write throws it again.
+ *
+ * <p>A group exists from its first record on. Its key must not be used again after {@link #drop}. Committed entries
+ * cannot be replaced, and a commit index must not exceed the group's last index.
+ */
+public final class SharedLogStore implements LogStore {
+    private final WalLogStore wal;
+    private final Map<Long, GroupLog> groups;
+    private final GroupReader reader;
+    private final SharedHousekeeping housekeeping;
+    private final SharedLogOptions options;
+
+    /**
+     * Guarded by this store's monitor, like the fields below. Invariant: whenever the monitor is free and the journal
+     * has not failed, the groups hold exactly the records that were added to it.
+     */
+    private final Journal journal;
+
+    /** Whether a record was added since the last sync that {@link #sync} must not leave out. */
+    private boolean mustSync;
+
+    /** The journal's weight when the current round began. */
+    private long roundWeight;
+
+    /** The size of the files that were released since the last round began. */
+    private long releasedBytes;
+
+    /** Whether a group was dropped since the last round began. */
+    private boolean droppedAny;
+
+    private boolean closed;
+
+    SharedLogStore(
+            WalLogStore wal,
+            Journal journal,
+            Map<Long, GroupLog> groups,
+            GroupReader reader,
+            SharedHousekeeping housekeeping,
+            SharedLogOptions options) {
+        this.wal = wal;
+        this.journal = journal;
+        this.groups = groups;
+        this.reader = reader;
+        this.housekeeping = housekeeping;
+        this.options = options;
+    }
+
+    /**
+     * Opens a shared log, or creates it. It is locked until it is closed. A group with a damaged file does not prevent
+     * this; it fails when it is recovered or read.
+     *
+     * @param disk the file system
+     * @param directory the parent of the directories {@code log} and {@code groups}
+     * @param snapshots the snapshots of all groups, which this store only reads
+     * @param options the thresholds
+     * @throws StorageException if the journal or the summary is in use, damaged or missing
+     */
+    public static SharedLogStore open(Disk disk, Path directory, SnapshotStore snapshots, SharedLogOptions options)
+            throws StorageException {
+        return new Opening(disk, directory, options).open(snapshots);
+    }
+
+    /** Returns the sorted keys of the groups that have records and are not dropped, including failed groups. */
+    public List<Long> groups() {
+        return groups.values().stream()
+                .filter(group -> !group.isDropped())
+                .map(GroupLog::key)
+                .sorted()
+                .toList();
+    }
+
+    /**
+     * Sets the callback that wakes the storage thread when housekeeping needs it, or has made room. That thread should
+     * then call {@link #sync}, and retry refused writes. The callback must not block.
+     */
+    public void onWriterWork(Runnable wakeUp) {
+        housekeeping.onWriterWork(wakeUp);
+    }
+
+    /**
+     * Returns what a group's log holds now, after making it durable. Any thread may call this, any number of times,
+     * while no replica of the group is writing. A group that has failed is usable again if its files are sound now.
+     *
+     * @throws GroupStorageException if a file or the snapshot that the group needs is missing or damaged
+     * @throws StorageException if the journal fails
+     */
+    public Recovered recoverGroup(long group) throws StorageException {
+        GroupLog log;
+        synchronized (this) {
+            requireUsable();
+            log = find(group);
+            if (log.abandonReceived(housekeeping.round())) {
+                journal.add(JournalRecords.abandon(group));
+            }
+            // A replica takes all that it recovers for durable.
+            syncAll();
+        }
+        return reader.recover(log);
+    }
+
+    /**
+     * Calls {@link #recoverGroup}.
+     *
+     * @throws IllegalStateException with the {@link StorageException} as its cause, which this method cannot declare
+     */
+    @Override
+    public Recovered recover(long group) {
+        try {
+            return recoverGroup(group);
+        } catch (StorageException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public List<EntryId> retainedTerms(long group) {
+        return find(group).terms();
+    }
+
+    @Override
+    public List<Entry> read(long group, long low, long high, long maxSize) throws StorageException {
+        return reader.read(find(group), low, high, maxSize);
+    }
+
+    @Override
+    public long lowestWithin(long group, long low, long high, long bytes) {
+        return find(group).lowestWithin(low, high, bytes);
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * <p>There is also no room while twice {@link SharedLogOptions#summaryBytes} wait for a summary.
+     */
+    @Override
+    public synchronized boolean makeRoom(long group, long bytes) throws StorageException {
+        requireUsable();
+        find(group).requireUsable();
+        advanceRound();
+        return journal.weight() / 2 < options.summaryBytes() && journal.makeRoom(bytes);
+    }
+
+    @Override
+    public synchronized void append(long group, HardState hardState, List<Entry> entries) throws StorageException {
+        requireUsable();
+        for (Entry entry : entries) {
+            LogStore.requireLength(entry, maxEntryBytes());
+        }
+        if (entries.isEmpty() && hardState.isEmpty()) {
+            return;
+        }
+        mustSync |= findForWriting(group).append(housekeeping.round(), hardState, entries);
+        try {
+            for (Entry entry : entries) {
+                journal.add(group, entry);
+            }
+            if (!hardState.isEmpty()) {
+                journal.add(JournalRecords.state(group, hardState));
+            }
+        } catch (RuntimeException | Error e) {
+            journal.fail(new StorageException("a write to the journal was interrupted: " + e + ". Start again", e));
+            throw e;
+        }
+    }
+
+    @Override
+    public synchronized void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException {
+        requireUsable();
+        byte[] record = JournalRecords.snapshot(group, snapshot);
+        if (record.length > journal.maxRecordBytes()) {
+            throw new IllegalArgumentException("the record of snapshot " + snapshot.index() + " has " + record.length
+                    + " bytes and must not exceed " + journal.maxRecordBytes());
+        }
+        if (findForWriting(group).appendSnapshot(housekeeping.round(), snapshot)) {
+            journal.add(record);
+            mustSync = true;
+        }
+    }
+
+    /**
+     * Deletes a group's log, also if the group has failed. This is not durable until {@link #sync} is called.
+     * Housekeeping then deletes the group's entry files. Its snapshots are left to their own store.
+     */
+    public synchronized void drop(long group) throws StorageException {
+        requireUsable();
+        GroupLog log = groups.get(group);
+        if (log != null && !log.isDropped()) {
+            log.drop(housekeeping.round());
+            journal.add(JournalRecords.drop(group));
+            mustSync = true;
+            droppedAny = true;
+        }
+    }
+
+    @Override
+    public synchronized void sync() throws StorageException {
+        requireUsable();
+        advanceRound();
+        if (mustSync) {
+            syncAll();
+        }
+    }
+
+    @Override
+    public synchronized void syncCommit() throws StorageException {
+        mustSync = true;
+        sync();
+    }
+
+    @Override
+    public int maxEntryBytes() {
+        return journal.maxRecordBytes() - JournalRecords.HEAD_BYTES - FieldWriter.ENTRY_HEAD_BYTES;
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * <p>A release has no record. It becomes durable with the next summary, and the files are deleted after that.
+     */
+    @Override
+    public synchronized void release(long group, long index) throws StorageException {
+        requireUsable();
+        releasedBytes += find(group).release(housekeeping.round(), index);
+        advanceRound();
+    }
+
+    @Override
+    public boolean hasSpace() {
+        return !journal.hasFailed() && wal.hasSpace();
+    }
+
+    @Override
+    public long spareBytes() {
+        return journal.hasFailed() ? 0 : wal.spareBytes();
+    }
+
+    @Override
+    public long usableBytes() {
+        return wal.usableBytes();
+    }
+
+    /** Returns the number of syncs of the journal. Those of housekeeping are not counted. */
+    @Override
+    public long syncs() {
+        return wal.syncs();
+    }
+
+    @Override
+    public Agent housekeeping() {
+        return housekeeping;
+    }
+
+    /** Makes everything durable, unless the journal has failed, and releases the lock. */
+    @Override
+    public void close() throws StorageException {
+        housekeeping.close();
+        synchronized (this) {
+            if (!closed) {
+                closed = true;
+                journal.close();
+            }
+        }
+    }
+
+    /** Does the storage thread's part of housekeeping: it begins a round, or records the round's summary. */
+    private void advanceRound() throws StorageException {
+        SharedHousekeeping.Phase phase = housekeeping.phase();
+        if (phase == SharedHousekeeping.Phase.WRITTEN && journal.makeRoom(0)) {
+            journal.recordSummary(housekeeping.round(), roundWeight);
+            housekeeping.recorded();
+        } else if (phase == SharedHousekeeping.Phase.IDLE && isRoundDue() && journal.makeRoom(0)) {
+            long index = journal.cut();
+            roundWeight = journal.weight();
+            releasedBytes = 0;
+            droppedAny = false;
+            housekeeping.begin(index);
+        }
+    }
+
+    /** A round is also due if it frees disk space, since a host that is short of space takes no more writes. */
+    private boolean isRoundDue() {
+        return journal.weight() >= options.summaryBytes() || droppedAny || (releasedBytes > 0 && !wal.hasSpace());
+    }
+
+    private void syncAll() throws StorageException {
+        journal.sync();
+        mustSync = false;
+    }
+
+    /** Returns a group's log, or an empty one that is not kept. */
+    private GroupLog find(long group) {
+        GroupLog log = groups.get(group);
+        return log == null ? new GroupLog(group, housekeeping.round()) : log;
+    }
+
+    private GroupLog findForWriting(long group) throws GroupStorageException {
+        GroupLog log = groups.computeIfAbsent(group, key -> new GroupLog(key, housekeeping.round()));
+        log.requireUsable();
+        return log;
+    }
+
+    private void requireUsable() throws StorageException {
+        journal.requireUsable();
+        Check.that(!closed, "the log was closed");
+    }
+}

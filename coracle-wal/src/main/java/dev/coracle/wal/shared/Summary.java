@@ -1,0 +1,175 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.TermIndex;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The format of the journal's snapshot, whose file has a checksum. It is a series of frames, each with its length in
+ * front, so that no buffer holds it all. The first has the version and the number of groups.
+ */
+final class Summary {
+    private static final int VERSION = 1;
+
+    /** A span is read into one array. */
+    private static final long MAX_SPAN_BYTES = Integer.MAX_VALUE - 8;
+
+    private Summary() {}
+
+    /** Returns the metadata of the summary at an index of the journal. */
+    static SnapshotMetadata metadata(long index) {
+        return new SnapshotMetadata(index, Journal.TERM, ConfState.ofVoters(1L));
+    }
+
+    static void write(OutputStream out, List<GroupImage> groups) throws IOException {
+        FieldWriter fields = new FieldWriter();
+        writeFrame(out, fields.int8(VERSION).int32(groups.size()));
+        for (GroupImage group : groups) {
+            GroupImage.Received received = group.received();
+            fields.int64(group.key())
+                    .state(group.state())
+                    .int32(group.snapshots().size());
+            group.snapshots().forEach(fields::snapshot);
+            fields.int8(received == null ? 0 : 1);
+            if (received != null) {
+                fields.snapshot(received.snapshot());
+            }
+            writeFrame(out, fields);
+            writeChain(out, fields, group.chain());
+            if (received != null) {
+                writeChain(out, fields, received.chain());
+            }
+        }
+    }
+
+    static List<GroupImage> read(InputStream in) throws IOException {
+        FieldReader head = readFrame(in);
+        head.version(VERSION);
+        int count = head.int32();
+        head.end();
+        List<GroupImage> groups = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            groups.add(readGroup(in));
+        }
+        FieldReader.expect(in.read() < 0, "the end of the summary");
+        return groups;
+    }
+
+    private static void writeChain(OutputStream out, FieldWriter fields, EntryChain chain) throws IOException {
+        List<EntryId> terms = chain.terms().toList();
+        fields.int32(terms.size());
+        terms.forEach(id -> fields.int64(id.term()).int64(id.index()));
+        fields.int64(chain.lastIndex()).int32(chain.files().size());
+        for (EntryFile file : chain.files()) {
+            fields.int64(file.first()).int32(file.spans().size());
+            file.spans().forEach(span -> fields.int64(span.last()).int64(span.end()));
+        }
+        writeFrame(out, fields);
+        for (Entry entry : chain.tail()) {
+            writeFrame(out, fields.entry(entry));
+        }
+    }
+
+    private static GroupImage readGroup(InputStream in) throws IOException {
+        FieldReader fields = readFrame(in);
+        long key = fields.int64();
+        HardState state = fields.state();
+        List<SnapshotMetadata> snapshots = new ArrayList<>();
+        for (int left = fields.count(); left > 0; left--) {
+            snapshots.add(fields.snapshot());
+        }
+        SnapshotMetadata pending = fields.int8() == 0 ? null : fields.snapshot();
+        fields.end();
+        EntryChain chain = readChain(in);
+        FieldReader.expect(
+                state.commit() >= chain.tailIndex() - 1 && state.commit() <= chain.lastIndex(),
+                "a commit index within the log");
+        for (SnapshotMetadata snapshot : snapshots) {
+            FieldReader.expect(chain.terms().holds(snapshot.id()), "snapshots that match the log");
+        }
+        if (pending == null) {
+            return new GroupImage(key, state, snapshots, chain, null);
+        }
+        EntryChain behind = readChain(in);
+        FieldReader.expect(
+                pending.index() > state.commit() && pending.index() == behind.tailIndex() - 1,
+                "a received snapshot between the commit index and its entries");
+        return new GroupImage(key, state, snapshots, chain, new GroupImage.Received(pending, behind));
+    }
+
+    private static EntryChain readChain(InputStream in) throws IOException {
+        FieldReader fields = readFrame(in);
+        TermIndex terms = readTerms(fields);
+        List<EntryFile> files = new ArrayList<>();
+        long filed = terms.baseIndex();
+        for (int left = fields.count(); left > 0; left--) {
+            EntryFile file = readFile(fields);
+            boolean follows = files.isEmpty() ? file.first() <= filed + 1 : file.first() == filed + 1;
+            FieldReader.expect(follows && file.last() > filed && file.last() <= terms.lastIndex(), "contiguous files");
+            files.add(file);
+            filed = file.last();
+        }
+        fields.end();
+        List<Entry> tail = new ArrayList<>();
+        for (long index = filed + 1; index <= terms.lastIndex(); index++) {
+            FieldReader frame = readFrame(in);
+            Entry entry = frame.entry();
+            frame.end();
+            FieldReader.expect(entry.index() == index && terms.holds(entry.id()), "entries that match the terms");
+            tail.add(entry);
+        }
+        return new EntryChain(terms, files, tail);
+    }
+
+    private static TermIndex readTerms(FieldReader fields) throws IOException {
+        List<EntryId> terms = new ArrayList<>();
+        EntryId previous = new EntryId(-1, -1);
+        for (int left = fields.count(); left > 0; left--) {
+            EntryId id = new EntryId(fields.counter(), fields.counter());
+            FieldReader.expect(id.term() > previous.term() && id.index() > previous.index(), "rising terms");
+            terms.add(id);
+            previous = id;
+        }
+        long lastIndex = fields.counter();
+        FieldReader.expect(!terms.isEmpty() && lastIndex >= previous.index(), "terms up to the last index");
+        return TermIndex.of(terms, lastIndex);
+    }
+
+    private static EntryFile readFile(FieldReader fields) throws IOException {
+        List<EntryFile.Span> spans = new ArrayList<>();
+        long first = fields.counter();
+        long start = 0;
+        for (int left = fields.count(); left > 0; left--) {
+            long last = fields.counter();
+            long end = fields.counter();
+            FieldReader.expect(last >= first && end > start && end - start <= MAX_SPAN_BYTES, "rising positions");
+            spans.add(new EntryFile.Span(first, last, start, end));
+            first = last + 1;
+            start = end;
+        }
+        FieldReader.expect(!spans.isEmpty(), "a file with entries");
+        return new EntryFile(spans);
+    }
+
+    private static void writeFrame(OutputStream out, FieldWriter fields) throws IOException {
+        byte[] frame = fields.take();
+        out.write(fields.int32(frame.length).take());
+        out.write(frame);
+    }
+
+    private static FieldReader readFrame(InputStream in) throws IOException {
+        int length = new FieldReader(in.readNBytes(Integer.BYTES)).int32();
+        // readNBytes allocates only as much as the stream really has.
+        byte[] frame = in.readNBytes(Math.max(length, 0));
+        FieldReader.expect(frame.length == length, "a complete frame");
+        return new FieldReader(frame);
+    }
+}
