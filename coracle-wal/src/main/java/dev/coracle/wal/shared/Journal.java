@@ -42,6 +42,10 @@ final class Journal {
 
     private volatile @Nullable StorageException failure;
 
+    /** Created in advance, because it is needed when the heap is full. */
+    private final StorageException interrupted = new StorageException(
+            "a write to the shared log was interrupted by an error, such as a full heap. Start the host again");
+
     Journal(WalLogStore wal, long walGroup, long lastIndex, long weight) {
         this.wal = wal;
         this.walGroup = walGroup;
@@ -157,11 +161,21 @@ final class Journal {
             wal.append(walGroup, new HardState(TERM, 0, syncedIndex), List.of(entry));
         } catch (StorageException e) {
             throw fail(e);
+        } catch (RuntimeException e) {
+            abort();
+            throw e;
+        }
+    }
+
+    /** Refuses all further writes, because records may be missing or incomplete. */
+    void abort() {
+        if (failure == null) {
+            failure = interrupted;
         }
     }
 
     /** Refuses all further writes, and returns the reason. */
-    StorageException fail(StorageException cause) {
+    private StorageException fail(StorageException cause) {
         failure = cause;
         return cause;
     }

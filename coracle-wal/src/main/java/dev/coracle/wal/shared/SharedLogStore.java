@@ -34,7 +34,8 @@ public final class SharedLogStore implements LogStore {
 
     /**
      * Guarded by this store's monitor, like the fields below. Invariant: whenever the monitor is free and the journal
-     * has not failed, the groups hold exactly the records that were added to it.
+     * has not failed, the groups hold exactly the records that were added to it. An {@link Error} can strike between
+     * any two steps of a change, so it always fails the journal.
      */
     private final Journal journal;
 
@@ -111,8 +112,13 @@ public final class SharedLogStore implements LogStore {
         synchronized (this) {
             requireUsable();
             log = find(group);
-            if (log.abandonReceived(housekeeping.round())) {
-                journal.add(JournalRecords.abandon(group));
+            try {
+                if (log.abandonReceived(housekeeping.round())) {
+                    journal.add(JournalRecords.abandon(group));
+                }
+            } catch (Error e) {
+                journal.abort();
+                throw e;
             }
             // A replica takes all that it recovers for durable.
             syncAll();
@@ -171,16 +177,16 @@ public final class SharedLogStore implements LogStore {
         if (entries.isEmpty() && hardState.isEmpty()) {
             return;
         }
-        mustSync |= findForWriting(group).append(housekeeping.round(), hardState, entries);
         try {
+            mustSync |= findForWriting(group).append(housekeeping.round(), hardState, entries);
             for (Entry entry : entries) {
                 journal.add(group, entry);
             }
             if (!hardState.isEmpty()) {
                 journal.add(JournalRecords.state(group, hardState));
             }
-        } catch (RuntimeException | Error e) {
-            journal.fail(new StorageException("a write to the journal was interrupted: " + e + ". Start again", e));
+        } catch (Error e) {
+            journal.abort();
             throw e;
         }
     }
@@ -193,9 +199,14 @@ public final class SharedLogStore implements LogStore {
             throw new IllegalArgumentException("the record of snapshot " + snapshot.index() + " has " + record.length
                     + " bytes and must not exceed " + journal.maxRecordBytes());
         }
-        if (findForWriting(group).appendSnapshot(housekeeping.round(), snapshot)) {
-            journal.add(record);
-            mustSync = true;
+        try {
+            if (findForWriting(group).appendSnapshot(housekeeping.round(), snapshot)) {
+                journal.add(record);
+                mustSync = true;
+            }
+        } catch (Error e) {
+            journal.abort();
+            throw e;
         }
     }
 
@@ -207,8 +218,13 @@ public final class SharedLogStore implements LogStore {
         requireUsable();
         GroupLog log = groups.get(group);
         if (log != null && !log.isDropped()) {
-            log.drop(housekeeping.round());
-            journal.add(JournalRecords.drop(group));
+            try {
+                log.drop(housekeeping.round());
+                journal.add(JournalRecords.drop(group));
+            } catch (Error e) {
+                journal.abort();
+                throw e;
+            }
             mustSync = true;
             droppedAny = true;
         }
@@ -242,7 +258,12 @@ public final class SharedLogStore implements LogStore {
     @Override
     public synchronized void release(long group, long index) throws StorageException {
         requireUsable();
-        releasedBytes += find(group).release(housekeeping.round(), index);
+        try {
+            releasedBytes += find(group).release(housekeeping.round(), index);
+        } catch (Error e) {
+            journal.abort();
+            throw e;
+        }
         advanceRound();
     }
 
@@ -287,15 +308,20 @@ public final class SharedLogStore implements LogStore {
     /** Does the storage thread's part of housekeeping: it begins a round, or records the round's summary. */
     private void advanceRound() throws StorageException {
         SharedHousekeeping.Phase phase = housekeeping.phase();
-        if (phase == SharedHousekeeping.Phase.WRITTEN && journal.makeRoom(0)) {
-            journal.recordSummary(housekeeping.round(), roundWeight);
-            housekeeping.recorded();
-        } else if (phase == SharedHousekeeping.Phase.IDLE && isRoundDue() && journal.makeRoom(0)) {
-            long index = journal.cut();
-            roundWeight = journal.weight();
-            releasedBytes = 0;
-            droppedAny = false;
-            housekeeping.begin(index);
+        try {
+            if (phase == SharedHousekeeping.Phase.WRITTEN && journal.makeRoom(0)) {
+                journal.recordSummary(housekeeping.round(), roundWeight);
+                housekeeping.recorded();
+            } else if (phase == SharedHousekeeping.Phase.IDLE && isRoundDue() && journal.makeRoom(0)) {
+                long index = journal.cut();
+                roundWeight = journal.weight();
+                releasedBytes = 0;
+                droppedAny = false;
+                housekeeping.begin(index);
+            }
+        } catch (Error e) {
+            journal.abort();
+            throw e;
         }
     }
 
@@ -305,7 +331,12 @@ public final class SharedLogStore implements LogStore {
     }
 
     private void syncAll() throws StorageException {
-        journal.sync();
+        try {
+            journal.sync();
+        } catch (Error e) {
+            journal.abort();
+            throw e;
+        }
         mustSync = false;
     }
 

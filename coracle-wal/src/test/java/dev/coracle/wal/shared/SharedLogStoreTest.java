@@ -17,6 +17,7 @@ import dev.coracle.sim.SimDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -91,6 +92,50 @@ final class SharedLogStoreTest {
         assertThat(found.lastIndex()).isEqualTo(2);
         assertThat(store.recover(GROUP)).isEqualTo(found);
         assertThat(afterPowerCut().recover(GROUP)).isEqualTo(found);
+    }
+
+    @Test
+    void afterAnErrorDuringAnAppendNothingIsRecoveredThatAPowerCutWouldLose() throws StorageException {
+        for (int reads = 0; ; reads++) {
+            SharedFixture fresh = new SharedFixture(SharedFixture.TINY);
+            SharedLogStore store = fresh.open();
+            try {
+                store.append(GROUP, state(1, 1, 0), failingAfter(reads, entries(1, 1, 3, 10)));
+                assertThat(reads).isGreaterThan(3);
+                return;
+            } catch (OutOfMemoryError expected) {
+                // The replica stops, and is then started again on the same store.
+            }
+            try {
+                LogStore.Recovered found = store.recoverGroup(GROUP);
+                fresh.cutPower();
+                assertThat(fresh.open().recover(GROUP))
+                        .as("after %d reads", reads)
+                        .isEqualTo(found);
+            } catch (StorageException e) {
+                assertThat(e).hasMessageContaining("was interrupted");
+                assertThatThrownBy(store::sync).isSameAs(e);
+            }
+        }
+    }
+
+    private static List<Entry> failingAfter(int reads, List<Entry> entries) {
+        return new AbstractList<>() {
+            private int left = reads;
+
+            @Override
+            public Entry get(int index) {
+                if (left-- == 0) {
+                    throw new OutOfMemoryError("thrown on purpose by a test");
+                }
+                return entries.get(index);
+            }
+
+            @Override
+            public int size() {
+                return entries.size();
+            }
+        };
     }
 
     @Test
