@@ -37,7 +37,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "message",
                         "snapshot",
                         "propose",
-                        "loop"));
+                        "loop",
+                        "pool"));
     }
 
     static PackageOrder ofFramework(String root) {

@@ -1,0 +1,72 @@
+package dev.coracle.node.internal.pool;
+
+import dev.coracle.node.internal.pool.AgentPool.Handle;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The agents that rest until a certain time, earliest first. Unlike a {@code PriorityQueue}, it removes any element in
+ * logarithmic time. Only {@link #reserve} allocates. Not thread-safe.
+ */
+final class Timers {
+    /** The {@code timerIndex} of an agent that has no timer. */
+    static final int NONE = -1;
+
+    /** A binary heap ordered by {@code dueNanos}. Each element's {@code timerIndex} is its position. */
+    private final ArrayList<Handle> heap = new ArrayList<>();
+
+    void reserve(int agents) {
+        heap.ensureCapacity(agents);
+    }
+
+    @Nullable
+    Handle earliest() {
+        return heap.isEmpty() ? null : heap.get(0);
+    }
+
+    /** Adds an agent that has no timer yet. */
+    void add(Handle handle) {
+        heap.add(handle);
+        sift(handle, heap.size() - 1);
+    }
+
+    /** Removes the agent's timer, if it has one. */
+    void remove(Handle handle) {
+        int index = handle.timerIndex;
+        if (index != NONE) {
+            handle.timerIndex = NONE;
+            Handle last = heap.remove(heap.size() - 1);
+            if (index < heap.size()) {
+                sift(last, index);
+            }
+        }
+    }
+
+    /** Fills the gap at {@code index}, moving it up or down until {@code handle} fits there. */
+    private void sift(Handle handle, int index) {
+        while (index > 0 && isEarlier(handle, heap.get((index - 1) / 2))) {
+            put(heap.get((index - 1) / 2), index);
+            index = (index - 1) / 2;
+        }
+        for (int child = 2 * index + 1; child < heap.size(); child = 2 * index + 1) {
+            if (child + 1 < heap.size() && isEarlier(heap.get(child + 1), heap.get(child))) {
+                child++;
+            }
+            if (!isEarlier(heap.get(child), handle)) {
+                break;
+            }
+            put(heap.get(child), index);
+            index = child;
+        }
+        put(handle, index);
+    }
+
+    private void put(Handle handle, int index) {
+        heap.set(index, handle);
+        handle.timerIndex = index;
+    }
+
+    private static boolean isEarlier(Handle one, Handle other) {
+        return one.dueNanos - other.dueNanos < 0;
+    }
+}
