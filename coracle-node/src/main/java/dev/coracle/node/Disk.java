@@ -105,11 +105,28 @@ public interface Disk {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !exists(parent)) {
             createDurably(parent);
+        } else if (parent != null && !exists(directory)) {
+            syncIfLeftBehind(parent);
         }
         createDirectories(directory);
         if (parent != null) {
             // Sync even if the directory already existed: the process that created it may have died before syncing.
             syncDirectory(parent);
+        }
+    }
+
+    /**
+     * Makes an empty directory durable, because an earlier {@link #createDurably} may have ended just after creating it.
+     * That method syncs each directory before it creates the next, so no other parent can be affected.
+     */
+    private void syncIfLeftBehind(Path directory) {
+        Path parent = directory.getParent();
+        try {
+            if (parent != null && list(directory).isEmpty()) {
+                syncDirectory(parent);
+            }
+        } catch (IOException e) {
+            // An empty directory may also be a mount point or a home, whose parent is read-only or closed to this user.
         }
     }
 

@@ -31,6 +31,25 @@ final class SimDiskTest {
     private final Disk disk = machine.process();
 
     @Test
+    void creatingDurablyCompletesAnAttemptThatFailedAtAnySync() throws IOException {
+        Path directory = Path.of("/var/lib/data");
+        for (int failing = 0; failing < directory.getNameCount(); failing++) {
+            SimDisk fresh = new SimDisk();
+            int[] syncsLeft = {failing};
+            fresh.setFault((operation, path) -> {
+                if (operation == SimDisk.Operation.SYNC_DIRECTORY && syncsLeft[0]-- == 0) {
+                    throw new IOException("failed on purpose by a test");
+                }
+            });
+            assertThatThrownBy(() -> fresh.process().createDurably(directory)).isInstanceOf(IOException.class);
+            fresh.process().createDurably(directory);
+
+            fresh.crash(HIGHEST);
+            assertThat(fresh.process().exists(directory)).as("sync %d", failing).isTrue();
+        }
+    }
+
+    @Test
     void whatWasSyncedSurvivesAndTheRestMayNot() throws IOException {
         DiskFile file = createDurably("a");
         file.write(bytes(2000, 1), 0);
