@@ -137,6 +137,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * @param raftServiceHandler answers raftify's requests; null if they are not served
      * @param serverCredentials TLS for those who call, or null
      * @param channelCredentials TLS for those who are called, or null
+     * @param host whether this is the root group of a host, to whose network further groups can be {@linkplain Network#attach
+     *     attached}; its id is then below 2^32. Hosts and single members refuse each other
      */
     public record Binding(
             long id,
@@ -153,7 +155,44 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             CallHandler callHandler,
             @Nullable RaftServiceHandler raftServiceHandler,
             @Nullable ServerCredentials serverCredentials,
-            @Nullable ChannelCredentials channelCredentials) {}
+            @Nullable ChannelCredentials channelCredentials,
+            boolean host) {
+        /** The binding of a single member. */
+        public Binding(
+                long id,
+                long clusterId,
+                long incarnation,
+                Dialect dialect,
+                String listenAddress,
+                SnapshotStore snapshots,
+                int maxSnapshotTransfers,
+                long snapshotBytesPerSecond,
+                RandomSource random,
+                Admission admission,
+                TransportListener listener,
+                CallHandler callHandler,
+                @Nullable RaftServiceHandler raftServiceHandler,
+                @Nullable ServerCredentials serverCredentials,
+                @Nullable ChannelCredentials channelCredentials) {
+            this(
+                    id,
+                    clusterId,
+                    incarnation,
+                    dialect,
+                    listenAddress,
+                    snapshots,
+                    maxSnapshotTransfers,
+                    snapshotBytesPerSecond,
+                    random,
+                    admission,
+                    listener,
+                    callHandler,
+                    raftServiceHandler,
+                    serverCredentials,
+                    channelCredentials,
+                    false);
+        }
+    }
 
     /** What binds and calls. */
     public interface Networks {
