@@ -7,6 +7,7 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,9 +16,9 @@ final class GroupReader {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReader.class);
 
     private final EntryFiles files;
-    private final SnapshotStore snapshots;
+    private final LongFunction<SnapshotStore> snapshots;
 
-    GroupReader(EntryFiles files, SnapshotStore snapshots) {
+    GroupReader(EntryFiles files, LongFunction<SnapshotStore> snapshots) {
         this.files = files;
         this.snapshots = snapshots;
     }
@@ -70,7 +71,10 @@ final class GroupReader {
             SnapshotMetadata snapshot = image.snapshots().get(i);
             if (snapshot.index() <= image.state().commit()) {
                 try {
-                    snapshots.open(image.key(), snapshot.id()).close();
+                    snapshots
+                            .apply(image.key())
+                            .open(LogView.GROUP, snapshot.id())
+                            .close();
                     return snapshot;
                 } catch (StorageException | IOException e) {
                     LOG.warn("group {} cannot use its snapshot {}: {}", image.key(), snapshot.id(), e.getMessage());

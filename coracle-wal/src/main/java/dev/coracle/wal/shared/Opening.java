@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +50,7 @@ final class Opening {
         this.walGroup = options.journal().group();
     }
 
-    SharedLogStore open(SnapshotStore snapshots) throws StorageException {
+    SharedLogStore open(LongFunction<SnapshotStore> snapshots) throws StorageException {
         requireJournal();
         WalOptions walOptions = options.journal();
         if (walOptions.metadata() == null) {

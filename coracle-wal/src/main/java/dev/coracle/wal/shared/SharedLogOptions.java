@@ -13,13 +13,22 @@ import dev.coracle.wal.WalOptions;
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
     /** The journal's defaults, a summary every 32 MiB, and files of 8 MiB that grow by at least 2 KiB. */
-    public static final SharedLogOptions DEFAULTS = new SharedLogOptions(WalOptions.DEFAULTS, 32 << 20, 8 << 20, 2048);
+    public static final SharedLogOptions DEFAULTS = of(WalOptions.DEFAULTS);
 
     /** Checks the numbers. */
     public SharedLogOptions {
         requirePositive("summaryBytes", summaryBytes);
         requirePositive("fileBytes", fileBytes);
         requirePositive("minFilingBytes", minFilingBytes);
+    }
+
+    /**
+     * Returns the defaults for a journal. With segments below 32 MiB all thresholds shrink in proportion, so that the
+     * size of a segment governs the use of the disk, as it does for a single member.
+     */
+    public static SharedLogOptions of(WalOptions journal) {
+        int summaryBytes = (int) Math.min(32 << 20, journal.segmentBytes());
+        return new SharedLogOptions(journal, summaryBytes, summaryBytes / 4, Math.min(2048, summaryBytes / 16));
     }
 
     private static void requirePositive(String name, long value) {

@@ -14,6 +14,7 @@ import dev.coracle.wal.WalLogStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongFunction;
 
 /**
  * The logs of many groups, which share each sync. All records go to one journal and stay in memory, until
@@ -74,11 +75,12 @@ public final class SharedLogStore implements LogStore {
      *
      * @param disk the file system
      * @param directory the parent of the directories {@code log} and {@code groups}
-     * @param snapshots the snapshots of all groups, which this store only reads
+     * @param snapshots the snapshots of each key, which this store only reads, as group 0
      * @param options the thresholds
      * @throws StorageException if the journal or the summary is in use, damaged or missing
      */
-    public static SharedLogStore open(Disk disk, Path directory, SnapshotStore snapshots, SharedLogOptions options)
+    public static SharedLogStore open(
+            Disk disk, Path directory, LongFunction<SnapshotStore> snapshots, SharedLogOptions options)
             throws StorageException {
         return new Opening(disk, directory, options).open(snapshots);
     }

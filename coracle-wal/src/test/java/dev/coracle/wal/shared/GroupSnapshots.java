@@ -13,32 +13,32 @@ import java.util.concurrent.ConcurrentHashMap;
 final class GroupSnapshots implements SnapshotStore {
     private final Map<Long, SnapshotStore> stores = new ConcurrentHashMap<>();
 
-    private SnapshotStore of(long group) {
+    SnapshotStore of(long group) {
         return stores.computeIfAbsent(group, key -> new MemorySnapshotStore());
     }
 
     @Override
     public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
-        return of(group).create(group, metadata);
+        return of(group).create(0, metadata);
     }
 
     @Override
     public Source open(long group, EntryId id) throws StorageException {
-        return of(group).open(group, id);
+        return of(group).open(0, id);
     }
 
     @Override
     public List<EntryId> list(long group) throws StorageException {
-        return of(group).list(group);
+        return of(group).list(0);
     }
 
     @Override
     public void purge(long group, EntryId newest, int keep) throws StorageException {
-        of(group).purge(group, newest, keep);
+        of(group).purge(0, newest, keep);
     }
 
     @Override
     public void delete(long group, EntryId id) throws StorageException {
-        of(group).delete(group, id);
+        of(group).delete(0, id);
     }
 }

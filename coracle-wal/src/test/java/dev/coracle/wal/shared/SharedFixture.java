@@ -30,7 +30,7 @@ final class SharedFixture {
     }
 
     SharedLogStore open() throws StorageException {
-        return SharedLogStore.open(disk, ROOT, snapshots, options);
+        return SharedLogStore.open(disk, ROOT, snapshots::of, options);
     }
 
     Path fileOf(long group, long first) {

@@ -1,0 +1,43 @@
+package dev.coracle.wal.shared;
+
+import java.nio.file.Path;
+import java.util.HexFormat;
+
+/**
+ * The paths of the shared log and of the replicas.
+ *
+ * @param directory the host's data directory
+ */
+public record HostLayout(Path directory) {
+    /** The name of the directory that holds a directory for each replica. */
+    public static final String GROUPS = "groups";
+
+    /** Returns the directory of the journal's segments. */
+    public Path journal() {
+        return directory.resolve("log").resolve("wal");
+    }
+
+    /** Returns the directory of the journal's snapshots. */
+    public Path summaries() {
+        return directory.resolve("log").resolve("snap");
+    }
+
+    /** Returns the parent of the replicas' directories. */
+    public Path groups() {
+        return directory.resolve(GROUPS);
+    }
+
+    /** Returns a replica's directory. */
+    public Path group(long key) {
+        return groups().resolve(HexFormat.of().toHexDigits(key));
+    }
+
+    /** Returns the directory of a replica's snapshots. */
+    public Path snapshots(long key) {
+        return group(key).resolve("snap");
+    }
+
+    Path entries(long key, long first) {
+        return group(key).resolve(HexFormat.of().toHexDigits(first) + ".entries");
+    }
+}

@@ -1,0 +1,123 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.Agent;
+import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.FileSnapshotStore;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a host's replicas: one {@link SharedLogStore}, and a directory for each key. A replica gets views of
+ * them, which it addresses as group 0. The caller must hold the lock of the host's directory. Thread-safe.
+ */
+public final class HostStorage implements AutoCloseable {
+    /** The key of the root group. */
+    public static final long ROOT = 0;
+
+    private final Disk disk;
+    private final HostLayout layout;
+    private final SharedLogOptions options;
+
+    /** The latest view of each key. Invariant: no other view of the key is open. Guarded by this, like the rest. */
+    private final Map<Long, LogView> views = new HashMap<>();
+
+    private @Nullable SharedLogStore log;
+    private boolean closed;
+
+    /** Touches no file. The shared log is opened or created by the first call that needs it. */
+    public HostStorage(Disk disk, Path directory, SharedLogOptions options) {
+        this.disk = disk;
+        this.layout = new HostLayout(directory);
+        this.options = options;
+    }
+
+    /** Returns a replica's directory, which is laid out like a member's and need not exist. */
+    public Path directoryOf(long key) {
+        return layout.group(key);
+    }
+
+    /** Returns a replica's snapshots. Their directory is created for the first one. */
+    public SnapshotStore snapshots(long key) {
+        return new SnapshotView(disk, layout.snapshots(key));
+    }
+
+    /** Returns the same snapshots for a state machine on disk, and creates their directory now. */
+    public FileSnapshotStore snapshotFiles(long key) throws StorageException {
+        return FileSnapshotStore.open(disk, layout.snapshots(key), LogView.GROUP);
+    }
+
+    /**
+     * Recovers a replica's log, which is empty for a new key, and deletes its unfinished snapshots. Closing the result
+     * leaves the shared log open. It also closes an earlier view of the key, whose replica can then write no more.
+     *
+     * <p>The housekeeping of {@link #ROOT}'s view is that of the shared log. It throws when the journal has failed, so
+     * that the root group stops. The other views have no housekeeping.
+     *
+     * @throws GroupStorageException if this replica's files are damaged or missing
+     * @throws StorageException if the shared log cannot be opened, or has failed
+     */
+    public LogStore openLog(long key) throws StorageException {
+        SharedLogStore shared = log();
+        closeView(key);
+        LogStore.Recovered recovered = shared.recoverGroup(key);
+        new SnapshotView(disk, layout.snapshots(key)).deleteTemporaries();
+        Agent housekeeping = key == ROOT ? shared.housekeeping() : Agent.idle("housekeeping");
+        LogView view = new LogView(shared, key, recovered, housekeeping);
+        synchronized (this) {
+            views.put(key, view);
+        }
+        return view;
+    }
+
+    /** Returns the sorted keys that have a log, including damaged ones. */
+    public List<Long> keys() throws StorageException {
+        return log().groups();
+    }
+
+    /**
+     * Durably drops a replica, which must have stopped. Housekeeping, or else the next start, deletes its directory.
+     * The key must not be used again.
+     */
+    public void drop(long key) throws StorageException {
+        SharedLogStore shared = log();
+        closeView(key);
+        shared.drop(key);
+        shared.sync();
+    }
+
+    /** Makes everything durable, unless the journal has failed, and closes the shared log if it was opened. */
+    @Override
+    public synchronized void close() throws StorageException {
+        closed = true;
+        if (log != null) {
+            log.close();
+        }
+    }
+
+    private synchronized SharedLogStore log() throws StorageException {
+        if (closed) {
+            throw new StorageException(
+                    "the log in " + layout.directory() + " was closed, because its host has stopped");
+        }
+        if (log == null) {
+            log = SharedLogStore.open(disk, layout.directory(), this::snapshots, options);
+        }
+        return log;
+    }
+
+    private void closeView(long key) {
+        LogView view;
+        synchronized (this) {
+            view = views.remove(key);
+        }
+        if (view != null) {
+            view.close();
+        }
+    }
+}

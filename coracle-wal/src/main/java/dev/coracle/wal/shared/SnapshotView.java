@@ -1,0 +1,80 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.FileSnapshotStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** One replica's snapshot files, in a directory that is created for the first of them. */
+final class SnapshotView implements SnapshotStore {
+    private final Disk disk;
+    private final FileSnapshotStore files;
+
+    /** Whether this view has made the directory durable. */
+    private volatile boolean created;
+
+    SnapshotView(Disk disk, Path directory) {
+        this.disk = disk;
+        this.files = FileSnapshotStore.forReading(disk, directory, LogView.GROUP);
+    }
+
+    @Override
+    public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
+        if (!created) {
+            try {
+                disk.createDurably(files.directory());
+            } catch (IOException e) {
+                throw failed("create", e);
+            }
+            created = true;
+        }
+        return files.create(group, metadata);
+    }
+
+    @Override
+    public Source open(long group, EntryId id) throws StorageException {
+        return files.open(group, id);
+    }
+
+    @Override
+    public List<EntryId> list(long group) throws StorageException {
+        return exists() ? files.list(group) : List.of();
+    }
+
+    @Override
+    public void purge(long group, EntryId newest, int keep) throws StorageException {
+        if (exists()) {
+            files.purge(group, newest, keep);
+        }
+    }
+
+    @Override
+    public void delete(long group, EntryId id) throws StorageException {
+        files.delete(group, id);
+    }
+
+    void deleteTemporaries() throws StorageException {
+        if (exists()) {
+            files.deleteTemporaries();
+        }
+    }
+
+    private boolean exists() throws StorageException {
+        try {
+            return created || disk.exists(files.directory());
+        } catch (IOException e) {
+            throw failed("read", e);
+        }
+    }
+
+    private StorageException failed(String action, IOException cause) {
+        return new StorageException(
+                "cannot " + action + " " + files.directory() + " (" + cause + "). Check the disk and its free space",
+                cause);
+    }
+}
