@@ -120,6 +120,16 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
+         * Sets whether an entry is applied only once a commit index that covers it is on this node's disk. A restart then
+         * replays all that was ever applied, without a leader. This costs another sync before each batch is applied. The
+         * default is false, with which only configuration changes wait.
+         */
+        public Builder durableCommits(boolean value) {
+            settings.durableCommits = value;
+            return this;
+        }
+
+        /**
          * Sets whether followers start an election at once when the transport reports that their leader
          * {@linkplain Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
          * {@link #checkQuorum}, and has no effect while {@link RaftNode#leaseRead} is in use. It is safe to mix members

@@ -212,7 +212,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** The context for leader tasks; null until the node runs. */
-    private @Nullable TaskContext taskContext() {
+    public @Nullable TaskContext taskContext() {
         TaskContext known = taskContext;
         if (known != null) {
             return known;

@@ -116,7 +116,9 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
                         + " threads of a node";
             } else {
                 try {
-                    HostAndPort.require("address", addresses.get(i), 1);
+                    if (local.rules().recordsAddresses()) {
+                        HostAndPort.require("address", addresses.get(i), 1);
+                    }
                     String refusal = local.rules().additionRefusal(id, addresses.get(i), members);
                     if (refusal != null) {
                         return refusal;
@@ -160,7 +162,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         for (int i = 0; i < ids.size(); i++) {
             ConfChangeType type = changes.get(i).type();
             resolved.add(new ConfChangeSingle(type, ids.get(i)));
-            if (type != ConfChangeType.REMOVE_NODE) {
+            if (type != ConfChangeType.REMOVE_NODE && local.rules().recordsAddresses()) {
                 updates.put(ids.get(i), new MemberTable.Details(addresses.get(i), 0));
             }
         }
@@ -169,7 +171,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         MajorityCheck.Need need = isSelfPromotion() && local.rules().waitsForSilentVoters()
                 ? MajorityCheck.Need.ALL
                 : MajorityCheck.Need.MAJORITY;
-        Reconfiguration.Goal goal = new Reconfiguration.Goal(resolved, updates, transition, need);
+        Reconfiguration.Goal goal = new Reconfiguration.Goal(resolved, updates, transition, need, List.of());
         new Reconfiguration(local, goal, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids)))
                 .advance(current);
     }

@@ -195,11 +195,15 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         }
         List<Long> abandonedJoiners = local.joiners().abandonedJoiners(members.configuration());
         List<ConfChangeSingle> changes = new ArrayList<>();
+        List<Long> gone = new ArrayList<>();
         members.table().members().forEach((member, known) -> {
             // Do not replace a member that has moved, even if the log still has its old address.
             boolean sameAddress = known.address().equals(address)
                     && member != local.node().id()
                     && address.equals(local.contacts().addressOf(member));
+            if (sameAddress) {
+                gone.add(member);
+            }
             if (sameAddress || member == joiner.replaces() || abandonedJoiners.contains(member)) {
                 LOG.info(
                         "{} joins in place of {}{}",
@@ -222,7 +226,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 changes,
                 Map.of(id, new MemberTable.Details(address, incarnation)),
                 ConfChangeTransition.AUTO,
-                type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY);
+                type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY,
+                gone);
         new Reconfiguration(local, goal, deadlineNanos, reply).advance(members.configuration());
     }
 }

@@ -11,7 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The rules of a native leader: ids are reserved through the log and never reused. */
-public final class NativeLeaderRules implements LeaderRules {
+public class NativeLeaderRules implements LeaderRules {
     @Override
     public void reserveId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         byte[] command = new Envelope.ReserveId(address, incarnation).encode();

@@ -27,6 +27,9 @@ public final class NativeMembership implements RootProtocol {
     private final Departure departure;
     private final boolean learner;
 
+    /** Whether the group is the root group of a host, which acts on what it applies and must never find it undone by a restart. */
+    private final boolean host;
+
     public NativeMembership(
             Replica<?, ?> replica,
             DataDirectory directory,
@@ -36,6 +39,19 @@ public final class NativeMembership implements RootProtocol {
             MovedMemberSearch movedSearch,
             Departure departure,
             boolean learner) {
+        this(replica, directory, announcer, promotion, search, movedSearch, departure, learner, false);
+    }
+
+    public NativeMembership(
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Announcer announcer,
+            Promotion promotion,
+            LeaderSearch search,
+            MovedMemberSearch movedSearch,
+            Departure departure,
+            boolean learner,
+            boolean host) {
         this.replica = replica;
         this.directory = directory;
         this.announcer = announcer;
@@ -44,6 +60,7 @@ public final class NativeMembership implements RootProtocol {
         this.movedSearch = movedSearch;
         this.departure = departure;
         this.learner = learner;
+        this.host = host;
     }
 
     @Override
@@ -60,6 +77,7 @@ public final class NativeMembership implements RootProtocol {
     public void configure(NodeConfig.Builder config) {
         ClusterFile file = directory.member();
         config.bootstrap(bootstrap(file))
+                .durableCommits(host)
                 .shareCommit(true)
                 .fastFailover(true)
                 .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership));

@@ -32,9 +32,12 @@ import org.jspecify.annotations.Nullable;
  *       voters knows that the demotion is committed.
  * </ul>
  *
+ * <p>The voters of a host's root group also run replicas of other groups, and lose them with their vote. So they are always
+ * demoted first. The removal of such a member begins, and its demotion ends, only when the leader's rules have released it.
+ *
  * <p>The steps run sequentially, on several threads.
  */
-final class Reconfiguration {
+public final class Reconfiguration {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** The timeout for proving a majority without the newcomers. raftify allows two seconds for a whole change. */
@@ -44,15 +47,17 @@ final class Reconfiguration {
      * The requested change.
      *
      * @param updates the addresses and incarnations that the change records, by id
+     * @param gone the removed members whose data is known to be lost, so that waiting for their release would protect nothing
      */
     record Goal(
             List<ConfChangeSingle> changes,
             Map<Long, MemberTable.Details> updates,
             ConfChangeTransition transition,
-            MajorityCheck.Need need) {
+            MajorityCheck.Need need,
+            List<Long> gone) {
         /** An operator's change to existing members. */
         static Goal of(List<ConfChangeSingle> changes) {
-            return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY);
+            return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY, List.of());
         }
     }
 
@@ -72,6 +77,13 @@ final class Reconfiguration {
         this.goal = goal;
         this.deadlineNanos = deadlineNanos;
         this.reply = reply;
+    }
+
+    /** Adds a node that is no member as a learner, without an address, if the configuration is still {@code current}. */
+    public static void addLearner(
+            TaskContext local, long id, ConfState current, long deadlineNanos, Reply<Done> reply) {
+        Goal goal = Goal.of(List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, id)));
+        new Reconfiguration(local, goal, deadlineNanos, reply).advance(current);
     }
 
     /** Takes the next step. It is proposed only if the configuration is still {@code current}. */
@@ -144,7 +156,8 @@ final class Reconfiguration {
     }
 
     private void changeVoters(VoterChange change) {
-        if (removedVoters(change) == 0 || change.keepsOldMajority()) {
+        if (removedVoters(change) == 0
+                || (change.keepsOldMajority() && !local.rules().releasesVoters())) {
             finish(change.before());
         } else {
             prepare(
@@ -199,7 +212,23 @@ final class Reconfiguration {
                 : ConfChangeType.REMOVE_NODE;
     }
 
+    static List<Long> idsOf(ConfChangeType type, List<ConfChangeSingle> changes) {
+        return changes.stream()
+                .filter(change -> change.type() == type)
+                .map(ConfChangeSingle::nodeId)
+                .toList();
+    }
+
     private void finish(ConfState current) {
+        List<Long> removed = VoterChange.without(idsOf(ConfChangeType.REMOVE_NODE, goal.changes()), goal.gone());
+        afterRelease(removed, () -> submitLast(current));
+    }
+
+    private void afterRelease(List<Long> ids, Runnable next) {
+        local.rules().awaitRelease(local, ids, deadlineNanos, Replies.of(released -> next.run(), this::fail));
+    }
+
+    private void submitLast(ConfState current) {
         // Skip the members that earlier steps have already changed.
         List<Long> remaining = goal.changes().stream()
                 .filter(change -> reached == null || change.type() != role(current, change.nodeId()))
@@ -211,7 +240,14 @@ final class Reconfiguration {
                         .toList(),
                 goal.transition(),
                 current,
-                Replies.of(next -> reply.done(Done.DONE), this::fail));
+                Replies.of(
+                        next -> {
+                            reached = next;
+                            afterRelease(
+                                    idsOf(ConfChangeType.ADD_LEARNER_NODE, goal.changes()),
+                                    () -> reply.done(Done.DONE));
+                        },
+                        this::fail));
     }
 
     private void submit(

@@ -13,6 +13,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -100,7 +101,8 @@ public record RoleChangeTask(
         if (refusal != null) {
             reply.failed(Replies.refused(refusal));
         } else if (remaining.isEmpty()) {
-            reply.done(Done.DONE);
+            List<Long> learners = Reconfiguration.idsOf(ConfChangeType.ADD_LEARNER_NODE, changes);
+            local.rules().awaitRelease(local, learners, deadlineNanos, reply);
         } else if (remaining.stream()
                 .anyMatch(change -> change.nodeId() == local.node().id())) {
             steps.leaveToSuccessor(current);

@@ -1,7 +1,9 @@
 package dev.coracle.internal.request;
 
+import dev.coracle.internal.base.Done;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,21 @@ public interface LeaderRules {
 
     /** Whether promoting a joiner waits until all voters keep up, and removing half the voters at once is refused. */
     boolean waitsForSilentVoters();
+
+    /** Whether the log holds the members' addresses. */
+    default boolean recordsAddresses() {
+        return true;
+    }
+
+    /** Whether voters have duties beyond this group, so that each is demoted and {@linkplain #awaitRelease released} before its removal. */
+    default boolean releasesVoters() {
+        return false;
+    }
+
+    /** Replies once nothing depends on these members, which do not vote, so that they may stop. Does not block. */
+    default void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
+        reply.done(Done.DONE);
+    }
 
     /** The reason why this dialect does not support client sessions, or null if it does. */
     default @Nullable String whyNoSessions() {

@@ -30,6 +30,7 @@ public final class NodeSettings implements Cloneable {
     public boolean preVote = true;
     public boolean checkQuorum = true;
     public boolean shareCommit;
+    public boolean durableCommits;
     public boolean fastFailover;
     public boolean stepDownOnRemoval = true;
     public long maxSizePerMessage = 1 << 20;

@@ -141,7 +141,7 @@ public final class Loop extends NodeAgent {
         ticks = new Ticks(settings);
         openRequests = new OpenRequests(settings, nodeState, requestQueue);
         writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
-        var committed = new CommittedEntries(writes);
+        var committed = new CommittedEntries(writes, settings.durableCommits);
         applier = new ApplierQueue(channels);
         readsAtIndex = new ReadsAtIndex(applier);
 

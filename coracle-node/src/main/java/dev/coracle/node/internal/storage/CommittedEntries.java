@@ -20,14 +20,18 @@ public final class CommittedEntries {
     private final OutstandingWrites writes;
     private final ArrayDeque<Message.StorageApply> waiting = new ArrayDeque<>();
 
-    public CommittedEntries(OutstandingWrites writes) {
+    /** Whether every entry waits as a configuration change does. */
+    private final boolean allWait;
+
+    public CommittedEntries(OutstandingWrites writes, boolean allWait) {
         this.writes = writes;
+        this.allWait = allWait;
     }
 
     public void add(Message.StorageApply committed) {
-        long change = lastChange(committed);
-        if (change > writes.durableCommit()) {
-            writes.addCommit(change);
+        long needed = neededCommit(committed);
+        if (needed > writes.durableCommit()) {
+            writes.addCommit(needed);
         }
         waiting.addLast(committed);
     }
@@ -35,7 +39,7 @@ public final class CommittedEntries {
     /** Removes and returns the next batch of entries that may be applied, or null if there is none. */
     public Message.@Nullable StorageApply poll() {
         Message.StorageApply next = waiting.peekFirst();
-        return next == null || lastChange(next) > writes.durableCommit() ? null : waiting.removeFirst();
+        return next == null || neededCommit(next) > writes.durableCommit() ? null : waiting.removeFirst();
     }
 
     /**
@@ -52,11 +56,11 @@ public final class CommittedEntries {
         Check.that(waiting.isEmpty(), "a snapshot overtakes committed entries");
     }
 
-    /** Returns the index of the last configuration change among the entries, or 0 if there is none. */
-    private static long lastChange(Message.StorageApply committed) {
+    /** Returns the index of the last of the entries that waits for a durable commit, or 0 if there is none. */
+    private long neededCommit(Message.StorageApply committed) {
         List<Entry> entries = committed.entries();
         for (int i = entries.size() - 1; i >= 0; i--) {
-            if (entries.get(i).type() != EntryType.NORMAL) {
+            if (allWait || entries.get(i).type() != EntryType.NORMAL) {
                 return entries.get(i).index();
             }
         }

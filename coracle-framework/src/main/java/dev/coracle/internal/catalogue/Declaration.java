@@ -1,0 +1,43 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A group, or a set of shards, that an application wants to exist.
+ *
+ * @param shards the number of shards, or 0 for a single group
+ * @param since the application's version that every host needs before the groups are created; 0 for any
+ */
+public record Declaration(String name, int shards, GroupTraits traits, int since) {
+    public Declaration {
+        GroupNames.require("name", name);
+        if (shards < 0 || shards > CatalogueState.MAX_GROUPS) {
+            throw new IllegalArgumentException("shards: " + shards + " must be 1 to " + CatalogueState.MAX_GROUPS);
+        }
+        if (since < 0) {
+            throw new IllegalArgumentException("since: " + since + " must not be negative");
+        }
+    }
+
+    /** The names of the declared groups. */
+    public List<String> groupNames() {
+        return shards == 0
+                ? List.of(name)
+                : IntStream.range(0, shards)
+                        .mapToObj(number -> GroupNames.shard(name, number))
+                        .toList();
+    }
+
+    void write(ByteWriter out) {
+        traits.write(out.text(name).int32(shards));
+        out.int32(since);
+    }
+
+    static Declaration read(ByteReader in) throws MalformedException {
+        return new Declaration(in.text("name"), in.int32("shards"), GroupTraits.read(in), in.int32("since"));
+    }
+}

@@ -1,0 +1,34 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * A replica that the catalogue has placed on a host.
+ *
+ * @param memberId its id in the group: the number of the group's additions up to its own, and in the lower half its host's id
+ * @param key its key in the host's log. No other replica of any group has had it
+ * @param leaving whether the group is to remove it. Its host runs it until the catalogue has forgotten it
+ */
+public record ReplicaRow(long memberId, long key, boolean leaving) {
+    /** The highest id of a host. */
+    public static final long MAX_HOST_ID = 0xffff_ffffL;
+
+    /** The id of the host of a member. */
+    public static long hostOf(long memberId) {
+        return memberId & MAX_HOST_ID;
+    }
+
+    public long host() {
+        return hostOf(memberId);
+    }
+
+    void write(ByteWriter out) {
+        out.int64(memberId).int64(key).bool(leaving);
+    }
+
+    static ReplicaRow read(ByteReader in) throws MalformedException {
+        return new ReplicaRow(in.int64("memberId"), in.int64("key"), in.bool("leaving"));
+    }
+}

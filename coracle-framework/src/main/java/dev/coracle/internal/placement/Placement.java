@@ -1,0 +1,141 @@
+package dev.coracle.internal.placement;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Assembles the parts by which one host's groups follow the catalogue, and passes its changes on to them. Thread-safe. */
+public final class Placement {
+    private final Catalogue catalogue;
+    private final NodeSlot root;
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final MemberResources resources;
+    private final RemovalReports reports;
+
+    /** Tells apart the cluster ids of the groups of different clusters. */
+    private final long seed;
+
+    /** The protocols of the replicas that run. */
+    private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
+
+    private final List<Declarer> declarers = new CopyOnWriteArrayList<>();
+
+    /** The last state that the host has acted on; null during the replay. Used only by the root group's worker. */
+    private @Nullable CatalogueState state;
+
+    /** @param resources those of the root group */
+    public Placement(Catalogue catalogue, GroupEngine<CatalogueCommand, String, ?> root, MemberResources resources) {
+        this.catalogue = catalogue;
+        this.root = root.node();
+        this.commands = root.commands();
+        this.resources = resources;
+        reports = new RemovalReports(root.route(), resources.worker, resources.timing);
+        seed = root.context().random().nextLong();
+    }
+
+    /**
+     * Begins to follow the catalogue. Called once, when the root group's node runs.
+     *
+     * @param host starts and drops replicas, on the root group's worker. It must act on no other state; see {@link CatalogueFeed}
+     */
+    public void start(Consumer<CatalogueState> host) {
+        new CatalogueFeed(catalogue, resources.worker, current -> {
+                    state = current;
+                    host.accept(current);
+                    protocols.forEach(this::update);
+                    declarers.forEach(declarer -> declarer.onState(current));
+                })
+                .start(Objects.requireNonNull(root.get()), resources.timing.clock());
+    }
+
+    private void update(HostedMembership protocol) {
+        GroupRow row = state == null ? null : state.group(protocol.row().name());
+        if (row != null) {
+            protocol.onRow(row);
+        }
+    }
+
+    /**
+     * Creates the declared groups that do not exist. If all exist, this needs no other host.
+     *
+     * @return a future that completes with {@link Catalogue#ACCEPTED} once the host has seen them all, or with the reason why they
+     *     are refused. It fails only if the root group stops
+     */
+    public CompletableFuture<String> declare(List<Declaration> declarations) {
+        Declarer declarer = new Declarer(
+                new CatalogueCommand.Declare(declarations, seed), commands, resources.worker, resources.timing);
+        declarers.add(declarer);
+        resources.worker.execute(() -> {
+            if (state != null) {
+                declarer.onState(state);
+            }
+        });
+        var unused = resources
+                .lifecycle
+                .stopped()
+                .thenAccept(reason -> declarer.outcome()
+                        .completeExceptionally(new IllegalStateException("the host has stopped: " + reason.text())));
+        return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
+    }
+
+    /** Why declared groups do not exist yet. */
+    public List<String> warnings() {
+        return declarers.stream()
+                .flatMap(declarer -> declarer.warnings().stream())
+                .toList();
+    }
+
+    /** The rules of a hosted group's leader. */
+    public LeaderRules rules(GroupRow row) {
+        return new HostedRules(catalogue, row.name());
+    }
+
+    /** Creates a replica's protocol, which follows the catalogue until the replica stops. */
+    public HostedMembership protocol(GroupRow row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
+        HostedMembership protocol = new HostedMembership(
+                row,
+                group.node(),
+                group.replica(),
+                group::taskContext,
+                group.route(),
+                group.newPromotion(0),
+                reports,
+                groupResources.worker,
+                groupResources.timing);
+        protocols.add(protocol);
+        var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
+        // The row may have changed since the host decided to start the replica.
+        resources.worker.execute(() -> update(protocol));
+        return protocol;
+    }
+
+    /** Spreads the leaders of the groups that run here evenly over the hosts that keep up. Replies how many have moved. */
+    public void balanceLeaders(long deadlineNanos, Reply<Integer> reply) {
+        List<HostedMembership> running = List.copyOf(protocols);
+        if (!running.isEmpty()) {
+            Balancing balancing = new Balancing(running.size(), reply);
+            running.forEach(group ->
+                    group.balance(deadlineNanos, balancing.replyOf(group.row().name())));
+        } else if (catalogue.state().groups().isEmpty()) {
+            reply.done(0);
+        } else {
+            reply.failed(Replies.refused(Ids.nameOf(root.id()) + " runs no replica; ask a host that votes"));
+        }
+    }
+}

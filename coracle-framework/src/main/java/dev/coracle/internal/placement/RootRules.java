@@ -1,0 +1,110 @@
+package dev.coracle.internal.placement;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.membership.NativeLeaderRules;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of the leader of a host's root group. Its check of the majority protects no other group, so a host is released only
+ * when every group has removed its replica there, after a check of its own.
+ */
+public final class RootRules extends NativeLeaderRules {
+    /** After a shorter wait the request is not tried again, since a timeout would replace the reason for the failure. */
+    private static final long LAST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int MAX_NAMED_GROUPS = 5;
+
+    private final Catalogue catalogue;
+
+    public RootRules(Catalogue catalogue) {
+        this.catalogue = catalogue;
+    }
+
+    @Override
+    public @Nullable String additionRefusal(long id, String address, Membership members) {
+        return id == ReplicaRow.hostOf(id)
+                ? super.additionRefusal(id, address, members)
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaRow.MAX_HOST_ID + " for a host";
+    }
+
+    @Override
+    public boolean releasesVoters() {
+        return true;
+    }
+
+    @Override
+    public void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
+        long waitNanos = Math.max(0, deadlineNanos - local.clock().nanoTime());
+        Release release = new Release(ids, reply);
+        catalogue.addListener(release);
+        release.run();
+        if (!release.ended.get()) {
+            Failure.Kind kind = waitNanos < LAST_WAIT_NANOS ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
+            local.timer().schedule(() -> release.expire(kind), waitNanos);
+        }
+    }
+
+    /** One wait, which looks at the catalogue whenever that changes. */
+    private final class Release implements Runnable {
+        private final List<Long> hosts;
+        private final Reply<Done> reply;
+        private final AtomicBoolean ended = new AtomicBoolean();
+
+        Release(List<Long> hosts, Reply<Done> reply) {
+            this.hosts = hosts;
+            this.reply = reply;
+        }
+
+        @Override
+        public void run() {
+            CatalogueState state = catalogue.state();
+            for (long host : hosts) {
+                if (state.hosts().contains(host) && maybeEnd()) {
+                    reply.failed(Replies.refused("another request has promoted " + Ids.nameOf(host) + " meanwhile"));
+                }
+            }
+            if (hosts.stream().allMatch(host -> state.groupsOn(host).isEmpty()) && maybeEnd()) {
+                reply.done(Done.DONE);
+            }
+        }
+
+        void expire(Failure.Kind kind) {
+            CatalogueState state = catalogue.state();
+            for (long host : hosts) {
+                List<GroupRow> groups = state.groupsOn(host);
+                if (!groups.isEmpty() && maybeEnd()) {
+                    reply.failed(Replies.failure(kind, stillNeeded(host, groups)));
+                }
+            }
+            run();
+        }
+
+        private boolean maybeEnd() {
+            catalogue.removeListener(this);
+            return ended.compareAndSet(false, true);
+        }
+    }
+
+    private static String stillNeeded(long host, List<GroupRow> groups) {
+        String names =
+                groups.stream().limit(MAX_NAMED_GROUPS).map(GroupRow::name).collect(Collectors.joining(", "));
+        String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
+        return Ids.nameOf(host) + " is a learner now, but these groups have not given up their replicas there yet: "
+                + names + more + ". Keep it running, and repeat the request. If a group cannot do without that replica,"
+                + " repair its other replicas or add a host; or promote " + Ids.nameOf(host) + " to keep it";
+    }
+}
