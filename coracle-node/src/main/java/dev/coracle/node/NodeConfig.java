@@ -356,6 +356,36 @@ public final class NodeConfig implements Cloneable {
             return this;
         }
 
+        /**
+         * Makes the node draw on limits that it shares with the nodes of other groups, in addition to its own limits. It
+         * then also keeps entries for lagging followers in at most a quarter of the log's remaining room. By default a
+         * node shares nothing.
+         */
+        public Builder sharedLimits(SharedLimits value) {
+            settings.budgets = value.budgets;
+            return this;
+        }
+
+        /**
+         * Rotates the order in which voters campaign in a {@link #fastFailover} by this many places. Groups with the
+         * same members and different rotations then elect different leaders. All members of a group need the same value.
+         * The default is 0, with which the lowest id comes first.
+         */
+        public Builder failoverRotation(int value) {
+            settings.failoverRotation = value;
+            return this;
+        }
+
+        /**
+         * Makes the node tick when the clock is this fraction of a tick past a multiple of {@link #tickNanos}. Nodes in
+         * one process that have the same phase tick together, so their heartbeats can share a frame. The value must be
+         * at least 0 and less than 1. By default, ticks are counted from the node's start.
+         */
+        public Builder tickPhase(double value) {
+            settings.tickPhase = value;
+            return this;
+        }
+
         /** Sets how many snapshots are kept. The number must be positive; the default is 2. */
         public Builder keptSnapshots(int value) {
             settings.keptSnapshots = value;

@@ -113,6 +113,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         requests = new PendingRequests(
                 new MemberOrigin(route, resources.callbacks, node, view, counters),
                 settings.maxPendingBytes,
+                settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout);
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
         commands = newCommands();

@@ -109,6 +109,7 @@ final class NodeRunner {
     private NodeConfig config() {
         NodeConfig.Builder builder = NodeConfig.builder();
         context.protocol().configure(builder);
+        settings.budgets.configure(builder);
         if (settings.inMemory) {
             // Snapshots limit the size of an in-memory log and cost no disk writes.
             builder.snapshotGrowthPercent(0);

@@ -8,6 +8,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,7 @@ public final class PendingRequests {
 
     private final RequestOrigin origin;
     private final long maxPendingBytes;
+    private final ByteBudget.Share share;
     private final Duration timeout;
 
     private final Consumer<RaftException.Kind> countFailedCommand;
@@ -32,7 +34,13 @@ public final class PendingRequests {
     private final AtomicLong pendingBytes = new AtomicLong();
 
     public PendingRequests(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
+        this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout);
+    }
+
+    /** Admits a request only if {@code share}, too, has room for it. */
+    public PendingRequests(RequestOrigin origin, long maxPendingBytes, ByteBudget.Share share, Duration timeout) {
         this.origin = origin;
+        this.share = share;
         this.maxPendingBytes = maxPendingBytes;
         this.timeout = timeout;
         countFailedCommand = origin::commandFailed;
@@ -151,6 +159,9 @@ public final class PendingRequests {
         private final int bytes;
         private final Consumer<RaftException.Kind> onFailure;
 
+        /** Whether the request holds bytes of the share. Set before the request is handed to another thread. */
+        private boolean admitted;
+
         Request(Promise<T> promise, int bytes, Consumer<RaftException.Kind> onFailure) {
             this.promise = promise;
             this.bytes = bytes;
@@ -169,17 +180,28 @@ public final class PendingRequests {
         /** Counts the request as pending. Above the limit, returns a failure that the caller must fail it with. */
         public @Nullable Failure admit() {
             long total = pendingBytes.addAndGet(bytes);
-            if (total <= maxPendingBytes) {
+            admitted = total <= maxPendingBytes && share.tryTake(bytes);
+            if (admitted) {
                 return null;
             }
+            String limit = total > maxPendingBytes
+                    ? "maxPendingBytes is " + maxPendingBytes
+                    : "and this group's part of the maxPendingBytes of all groups is " + share.limit() + " at present";
             return Replies.failure(
-                    Failure.Kind.OVERLOADED,
-                    "requests of " + (total - bytes) + " bytes are pending, maxPendingBytes is " + maxPendingBytes);
+                    Failure.Kind.OVERLOADED, "requests of " + (total - bytes) + " bytes are pending, " + limit);
+        }
+
+        private void release() {
+            pendingBytes.addAndGet(-bytes);
+            if (admitted) {
+                admitted = false;
+                share.release(bytes);
+            }
         }
 
         @Override
         public void done(T result) {
-            pendingBytes.addAndGet(-bytes);
+            release();
             promise.answer(result);
         }
 
@@ -189,7 +211,7 @@ public final class PendingRequests {
         }
 
         public void fail(RaftException exception) {
-            pendingBytes.addAndGet(-bytes);
+            release();
             onFailure.accept(exception.kind());
             promise.fail(exception);
         }
@@ -212,7 +234,7 @@ public final class PendingRequests {
 
         /** Fails the request because its query threw. The member keeps running. */
         public void threw(ApplicationCode.FailedException failure) {
-            pendingBytes.addAndGet(-bytes);
+            release();
             promise.fail(new RaftException(
                     RaftException.Kind.APPLICATION,
                     RaftException.Certainty.NOT_DONE,

@@ -125,6 +125,9 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** {@link #maxPendingBytes} if the application has set it, and otherwise 0. */
     public long reservedRequestBytes;
 
+    /** What the member shares with other groups in its process, beside its own limits. */
+    public GroupBudgets budgets = GroupBudgets.UNSHARED;
+
     public boolean requireData;
 
     /** A cluster whose calls do not stop this member from founding its own; 0 for none. */

@@ -59,6 +59,13 @@ public final class NodeSettings implements Cloneable {
     /** The size to which the log cache shrinks once its entries have been applied here and stored by all followers. */
     public long usedLogCacheBytes = 2 << 20;
 
+    /** The memory that this node shares with others, or null if it has its process to itself. */
+    public @Nullable Budgets budgets;
+
+    /** The fraction of a tick by which ticks follow the multiples of their length, or null to count from the start. */
+    public @Nullable Double tickPhase;
+
+    public int failoverRotation;
     public int keptSnapshots = 2;
     public boolean checkpoints;
     public List<Bootstrap.Peer> bootstrap = List.of();
@@ -119,6 +126,9 @@ public final class NodeSettings implements Cloneable {
         rule(snapshotGrowthPercent >= 0, "snapshotGrowthPercent", snapshotGrowthPercent, "must not be negative");
         rule(snapshotIntervalNanos >= 0, "snapshotIntervalNanos", snapshotIntervalNanos, "must not be negative");
         rule(catchUpEntries >= 0, "catchUpEntries", catchUpEntries, "must not be negative");
+        if (tickPhase != null && !(tickPhase >= 0 && tickPhase < 1)) {
+            throw new IllegalArgumentException("tickPhase: " + tickPhase + " must be at least 0 and less than 1");
+        }
         rule(id != 0, "id", id, "must not be 0");
         rule(firstLeader == RawNode.NONE || firstLeader != id, "firstLeader", firstLeader, "must be another node");
         rule(

@@ -1,0 +1,56 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.SharedLimits;
+import dev.coracle.node.transport.ByteBudget;
+import java.util.SplittableRandom;
+
+/** The memory limits that the groups of a host share, and the phases of their ticks. Thread-safe. */
+public final class HostBudgets {
+    /**
+     * The number of moments within a tick at which a host's groups tick. Groups of one phase share a round and a frame.
+     * With a single phase, two hosts whose ticks happen to coincide would split the votes of many groups at once.
+     */
+    private static final int PHASES = 2;
+
+    /** Four times the default of a single member, since one group gets a quarter. */
+    private static final long MAX_DEFAULT_PENDING_BYTES = 256 << 20;
+
+    private final SharedLimits limits;
+    private final ByteBudget pending;
+    private final long seed;
+
+    /**
+     * Creates the budgets of a host.
+     *
+     * @param heapBytes the size of the heap, or 0 if it is not known
+     * @param maxPendingBytes the limit for the requests of all groups, or 0 for a sixteenth of the heap
+     * @param seed a random number, which must differ between hosts
+     */
+    public HostBudgets(long heapBytes, long maxPendingBytes, long seed) {
+        long byHeap = heapBytes == 0 ? MAX_DEFAULT_PENDING_BYTES : Math.min(heapBytes / 16, MAX_DEFAULT_PENDING_BYTES);
+        long pendingBytes = maxPendingBytes == 0 ? byHeap : maxPendingBytes;
+        this.limits = new SharedLimits(heapBytes, pendingBytes);
+        this.pending = new ByteBudget(pendingBytes);
+        this.seed = seed;
+    }
+
+    /** Returns the budgets for a replica of the group with this id. They serve for any number of its starts. */
+    public GroupBudgets forGroup(long groupId) {
+        // A mixed id, because the ids of groups may all be even, for example.
+        int rotation = groupId == 0 ? 0 : new SplittableRandom(groupId).nextInt(Integer.MAX_VALUE);
+        double slot = new SplittableRandom(seed + groupId).nextInt(PHASES);
+        double phase = (new SplittableRandom(seed).nextDouble() + slot) / PHASES;
+        return new GroupBudgets() {
+            @Override
+            public void configure(NodeConfig.Builder node) {
+                node.sharedLimits(limits).failoverRotation(rotation).tickPhase(phase);
+            }
+
+            @Override
+            public ByteBudget.Share openPending(long largestRequestBytes) {
+                return pending.open(largestRequestBytes);
+            }
+        };
+    }
+}

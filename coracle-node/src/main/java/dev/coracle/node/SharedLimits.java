@@ -1,0 +1,38 @@
+package dev.coracle.node;
+
+import dev.coracle.node.internal.base.Budgets;
+import dev.coracle.node.transport.ByteBudget;
+
+/**
+ * The limits that the nodes of many groups in one process share; see {@link NodeConfig.Builder#sharedLimits}. They cover
+ * unfinished requests, received messages, entries that wait for the disk, a follower or the state machine, and the
+ * caches of the logs. One node gets at most a quarter of each. Thread-safe.
+ */
+public final class SharedLimits {
+    /** The heap beyond which no limit grows. A quarter of each then matches the defaults of a node on its own. */
+    private static final long MAX_HEAP_BYTES = 4L << 30;
+
+    final Budgets budgets;
+
+    /**
+     * Creates the limits for a heap. A limit is raised if it cannot hold 16 of the largest proposals.
+     *
+     * @param heapBytes the size of the heap, or 0 if it is not known
+     * @param maxPendingBytes the total size of the unfinished requests of all nodes
+     * @throws IllegalArgumentException if a value is negative
+     */
+    public SharedLimits(long heapBytes, long maxPendingBytes) {
+        if (heapBytes < 0 || maxPendingBytes < 0) {
+            throw new IllegalArgumentException(
+                    "heapBytes: " + heapBytes + " and maxPendingBytes: " + maxPendingBytes + " must not be negative");
+        }
+        long heap = heapBytes == 0 ? MAX_HEAP_BYTES : Math.min(heapBytes, MAX_HEAP_BYTES);
+        budgets = new Budgets(
+                new ByteBudget(maxPendingBytes),
+                new ByteBudget(heap / 16),
+                new ByteBudget(heap / 32),
+                new ByteBudget(heap / 32),
+                new ByteBudget(heap / 16),
+                new ByteBudget(heap / 32));
+    }
+}
