@@ -27,7 +27,7 @@ public interface Network extends Caller {
      * member addresses its transport and its snapshots as group 0. It reaches another member at the host whose id is the lower
      * half of the member's id, so its transport ignores {@code setPeer} and {@code removePeer}. Its requests carry its member
      * id and, unless they name another, its cluster id. Closing its transport ends its messages and snapshots. Closing the
-     * returned network also ends its requests, and the group may then be attached again.
+     * returned network also stops serving its requests, and the group may then be attached again.
      *
      * @param group the group's id, which is the same on all hosts; 0 is the root group, which was attached by binding
      * @param memberId the member's id in the group; its lower half is this host's id

@@ -4,6 +4,8 @@ import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.GrpcTransport;
 import dev.coracle.transport.grpc.GrpcTransportConfig;
@@ -21,6 +23,9 @@ public final class GrpcNetworks implements World.Networks {
     /** Each of a store's 28,672 places for waiters and watches is an open request, which must leave room for the others. */
     private static final int STORE_CALLS = 40_000;
 
+    /** One group gets three quarters of a host's open requests at most, and that group may be a store. */
+    private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
+
     private static int maxCalls(String clusterKind) {
         return clusterKind.equals(Kinds.STORE) ? STORE_CALLS : GrpcTransportConfig.DEFAULT_MAX_CALLS;
     }
@@ -28,6 +33,7 @@ public final class GrpcNetworks implements World.Networks {
     @Override
     public Network bind(World.Binding binding) throws IOException {
         GrpcTransportConfig.Builder config = GrpcTransportConfig.builder()
+                .host(binding.host())
                 .id(binding.id())
                 .clusterId(binding.clusterId())
                 .incarnation(binding.incarnation())
@@ -39,7 +45,10 @@ public final class GrpcNetworks implements World.Networks {
                 .snapshotBytesPerSecond(binding.snapshotBytesPerSecond())
                 .random(binding.random())
                 .admission(binding.admission())
-                .maxCalls(maxCalls(binding.admission().clusterKind()))
+                .maxCalls(
+                        binding.host()
+                                ? HOST_CALLS
+                                : maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler());
         if (binding.raftServiceHandler() != null) {
@@ -48,7 +57,8 @@ public final class GrpcNetworks implements World.Networks {
         if (binding.serverCredentials() != null && binding.channelCredentials() != null) {
             config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
         }
-        return new GrpcNetwork(GrpcTransport.bind(config.build()), binding.clusterId());
+        GrpcTransport transport = GrpcTransport.bind(config.build());
+        return new GrpcNetwork(transport, binding.clusterId(), binding.host());
     }
 
     @Override
@@ -65,7 +75,7 @@ public final class GrpcNetworks implements World.Networks {
                 maxCalls(clusterKind)));
     }
 
-    private record GrpcNetwork(GrpcTransport transport, long ownCluster) implements Network {
+    private record GrpcNetwork(GrpcTransport transport, long ownCluster, boolean host) implements Network {
         @Override
         public String boundAddress() {
             return transport.boundAddress();
@@ -79,6 +89,29 @@ public final class GrpcNetworks implements World.Networks {
         @Override
         public void tellStarts(List<Long> starts) {
             transport.tellStarts(starts);
+        }
+
+        @Override
+        public Network attach(
+                long group, long memberId, long clusterId, SnapshotStore snapshots, CallHandler callHandler) {
+            return new GroupNetwork(
+                    transport.attach(group, memberId, clusterId, snapshots, callHandler), clusterId, boundAddress());
+        }
+
+        @Override
+        public void flush() {
+            if (host) {
+                transport.flushAll();
+            }
+        }
+
+        /** Only a host has peers with other cluster ids than its own. */
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport
+                    .client()
+                    .call(host && clusterId != 0 ? clusterId : ownCluster, address, kind, request, timeout);
         }
 
         @Override
@@ -102,6 +135,37 @@ public final class GrpcNetworks implements World.Networks {
         @Override
         public void close() {
             transport.close();
+        }
+    }
+
+    private record GroupNetwork(GrpcTransport.Group transport, long ownCluster, String boundAddress)
+            implements Network {
+        /** The host tells the others where it listens. */
+        @Override
+        public void advertise(String address) {}
+
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return call(ownCluster, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport.client().call(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport
+                    .client()
+                    .callInBundle(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public void close() {
+            transport.detach();
         }
     }
 

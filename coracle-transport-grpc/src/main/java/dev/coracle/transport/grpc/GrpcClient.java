@@ -2,6 +2,7 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.transport.grpc.internal.calls.CallClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.ChannelCredentials;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Single requests to nodes, also from programs that are no node themselves. Thread-safe. Futures complete on a thread
@@ -20,11 +22,18 @@ public final class GrpcClient implements AutoCloseable {
     private static final long CLOSE_MILLIS = 500;
 
     final CallClient calls;
+    private final long from;
     private final long clusterId;
+
+    /** Null unless this is the client of one of a host's groups. */
+    private final @Nullable RequestShare share;
+
     private final Runnable onClose;
 
-    GrpcClient(CallClient calls, long clusterId, Runnable onClose) {
+    GrpcClient(CallClient calls, long from, long clusterId, @Nullable RequestShare share, Runnable onClose) {
         this.calls = calls;
+        this.from = from;
+        this.share = share;
         this.clusterId = clusterId;
         this.onClose = onClose;
     }
@@ -77,8 +86,8 @@ public final class GrpcClient implements AutoCloseable {
             threads.close(CLOSE_MILLIS);
             throw e;
         }
-        CallClient calls = new CallClient(threads, dialer, 0, clusterKind, maxFrameBytes, maxCalls);
-        return new GrpcClient(calls, clusterId, () -> {
+        CallClient calls = new CallClient(threads, dialer, clusterKind, maxFrameBytes, maxCalls);
+        return new GrpcClient(calls, 0, clusterId, null, () -> {
             calls.closeStreams();
             dialer.close(CLOSE_MILLIS);
             threads.close(CLOSE_MILLIS);
@@ -106,7 +115,7 @@ public final class GrpcClient implements AutoCloseable {
      * @param clusterId the cluster for which the request is meant, or 0 for any
      */
     public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
-        return calls.call(clusterId, address, kind, request, timeout, false);
+        return send(clusterId, address, kind, request, timeout, false);
     }
 
     /**
@@ -115,7 +124,15 @@ public final class GrpcClient implements AutoCloseable {
      */
     public CompletableFuture<byte[]> callInBundle(
             long clusterId, String address, int kind, byte[] request, Duration timeout) {
-        return calls.call(clusterId, address, kind, request, timeout, true);
+        return send(clusterId, address, kind, request, timeout, true);
+    }
+
+    private CompletableFuture<byte[]> send(
+            long cluster, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
+        return share == null
+                ? calls.call(from, cluster, address, kind, request, timeout, inBundle)
+                : calls.withinShare(
+                        share, address, () -> calls.call(from, cluster, address, kind, request, timeout, inBundle));
     }
 
     /**

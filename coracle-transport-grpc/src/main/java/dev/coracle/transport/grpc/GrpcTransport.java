@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.node.Transport.Inbound;
 import dev.coracle.node.transport.DaemonThreads;
@@ -12,9 +13,11 @@ import dev.coracle.raft.MessageType;
 import dev.coracle.transport.grpc.internal.calls.CallClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.local.LocalIdentity;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.raftify.RaftifyLink;
 import dev.coracle.transport.grpc.internal.raftify.RaftifySnapshot;
 import dev.coracle.transport.grpc.internal.server.TransportServer;
@@ -22,8 +25,11 @@ import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshots;
 import dev.coracle.transport.grpc.internal.snapshots.StreamedSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
+import dev.coracle.transport.grpc.internal.streams.GroupQueues;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
+import dev.coracle.transport.grpc.internal.streams.MessageQueue;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
+import dev.coracle.transport.grpc.internal.streams.SendQueue;
 import dev.coracle.transport.grpc.internal.streams.StreamLink;
 import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.Logs;
@@ -33,11 +39,12 @@ import dev.coracle.transport.grpc.internal.support.Throttle;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +64,9 @@ import org.slf4j.LoggerFactory;
  * <p>Every queue has a limit. Towards a slow peer messages are dropped beyond it, and reported once as unreachable;
  * from a fast one no more is read than the node takes. It may be used as soon as it is bound: requests are answered
  * then, and streams of peers are let in once the node was started.
+ *
+ * <p>The transport of a {@linkplain GrpcTransportConfig.Builder#host host} is that of its root group, and carries the groups that
+ * are {@linkplain #attach attached} over the same connections. There only {@link #flushAll} sends messages.
  */
 public final class GrpcTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -67,12 +77,15 @@ public final class GrpcTransport implements Transport {
     /** One for each transfer at the default limit: one that verifies a large snapshot must not silence the others. */
     private static final int SNAPSHOT_THREADS = 4;
 
+    private static final String NO_LONGER_LEADS = "this node no longer leads";
+
     private final GrpcSettings config;
     private final Scheduler scheduler = new Scheduler("coracle-net-timer");
     private final ExecutorService snapshotExecutor = DaemonThreads.pool("coracle-snapshot", SNAPSHOT_THREADS);
     private final NetworkThreads threads;
     private final Dialer dialer;
-    private final Inbox inbox;
+    private final LocalGroups groups;
+    private final LocalGroup root;
     private final LocalIdentity identity;
     private final PeerAdmission admission;
     private final InboundStreams streams;
@@ -85,28 +98,28 @@ public final class GrpcTransport implements Transport {
 
     private final OutgoingSnapshots outgoing;
 
-    /** Links with messages since the last flush. Confined to the loop. */
-    private final List<PeerLink> dirty = new ArrayList<>();
+    /** Links with messages since the last flush. */
+    private final Queue<PeerLink> dirty = new ConcurrentLinkedQueue<>();
 
     private boolean closed;
 
     private GrpcTransport(GrpcSettings config) throws IOException {
         this.config = config;
-        inbox = new Inbox(config.id, config.group);
+        groups = new LocalGroups(config);
+        root = groups.root;
         identity = new LocalIdentity(config);
         admission = new PeerAdmission(config);
         streams = new InboundStreams(admission);
         threads = new NetworkThreads(config.ioThreads);
         threads.onError(config.listener::failed);
         dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
-        outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots, inbox);
+        outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots);
         outgoingResources = newTransferResources();
-        calls = new CallClient(
-                threads, dialer, config.id, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
-        client = new GrpcClient(calls, config.clusterId, () -> {});
+        calls = new CallClient(threads, dialer, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
+        client = clientOf(root);
         try {
             server = new TransportServer(
-                    config, identity.listenAddress, threads, newTransferResources(), inbox, admission, streams);
+                    config, identity.listenAddress, threads, newTransferResources(), groups, admission, streams);
         } catch (RuntimeException e) {
             threads.close(CLOSE_MILLIS);
             throw e;
@@ -122,6 +135,10 @@ public final class GrpcTransport implements Transport {
 
     private String name() {
         return config.admission.isWaiting() ? "the temporary port of a node without an id" : Logs.node(config.id);
+    }
+
+    private GrpcClient clientOf(LocalGroup group) {
+        return new GrpcClient(calls, group.member, group.clusterId, config.host ? new RequestShare() : null, () -> {});
     }
 
     private TransferResources newTransferResources() {
@@ -178,57 +195,95 @@ public final class GrpcTransport implements Transport {
         return client.call(address, kind, request, timeout);
     }
 
+    /**
+     * Adds a group to the transport of a host. Any thread may call.
+     *
+     * @param group the group's id, which is the same on all hosts
+     * @param memberId the id of its member here, whose lower half is this host's id
+     * @param clusterId the group's own cluster id, by which requests select {@code callHandler}
+     * @param snapshots where its snapshots are read and stored, as those of group 0
+     * @throws IllegalArgumentException if the group or the cluster id is in use, or the member belongs to another host
+     * @throws UnsupportedOperationException if this node is no host
+     */
+    public Group attach(long group, long memberId, long clusterId, SnapshotStore snapshots, CallHandler callHandler) {
+        if (!config.host) {
+            throw new UnsupportedOperationException("only the transport of a host carries further groups");
+        }
+        return new Group(groups.attach(group, memberId, clusterId, snapshots, callHandler));
+    }
+
     @Override
     public void start(Inbound inbound) {
-        Check.that(!inbox.isStarted(), "a transport is started once");
-        inbox.start(inbound);
+        start(root, inbound);
+    }
+
+    private static void start(LocalGroup local, Inbound inbound) {
+        Check.that(!local.inbox.isStarted(), "a transport is started once");
+        local.inbox.start(inbound);
     }
 
     @Override
     public void send(long group, Message message) {
+        send(root, group, message);
+    }
+
+    private void send(LocalGroup local, long group, Message message) {
         Check.that(group == config.group, "this transport carries group %d, not group %d", config.group, group);
         long peer = message.to();
-        PeerLink link = links.get(peer);
-        if (link == null || inbox.isClosed()) {
-            inbox.unreachable(peer);
+        PeerLink link = links.get(config.nodeOf(peer));
+        if (link == null || local.inbox.isClosed()) {
+            local.inbox.unreachable(peer);
             if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-                inbox.snapshotStatus(peer, true);
+                local.inbox.snapshotStatus(peer, true);
             }
         } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-            outgoing.send(newTransfer((Message.InstallSnapshot) message, link));
-        } else if (link.send(message)) {
+            outgoing.send(newTransfer(local, (Message.InstallSnapshot) message, link));
+        } else if (link.send(local, message)) {
             dirty.add(link);
         }
     }
 
-    private OutgoingSnapshot newTransfer(Message.InstallSnapshot message, PeerLink link) {
-        long peer = message.to();
-        Supplier<@Nullable String> address = () -> addresses.get(peer);
+    private OutgoingSnapshot newTransfer(LocalGroup local, Message.InstallSnapshot message, PeerLink link) {
+        long node = config.nodeOf(message.to());
+        Supplier<@Nullable String> address = () -> addresses.get(node);
         return config.dialect == Dialect.RAFT_RS
-                ? new RaftifySnapshot(config, outgoingResources, dialer, message, address)
+                ? new RaftifySnapshot(config, outgoingResources, dialer, local, message, address)
                 : new StreamedSnapshot(
-                        config, outgoingResources, dialer, identity, message, address, link::snapshotAddress);
+                        config, outgoingResources, dialer, identity, local, message, address, link::snapshotAddress);
     }
 
     @Override
     public void cancelSnapshots(long group) {
-        outgoing.cancelAll("this node no longer leads");
+        outgoing.cancel(root, NO_LONGER_LEADS);
     }
 
     /** Notes travel on our own stream; in the dialect of raft-rs, whose protocol is raftify's, they are dropped. */
     @Override
     public void sendNote(long group, long peer, byte[] note) {
-        if (links.get(peer) instanceof StreamLink link && !inbox.isClosed() && link.send(note)) {
+        sendNote(root, peer, note);
+    }
+
+    private void sendNote(LocalGroup local, long peer, byte[] note) {
+        if (links.get(config.nodeOf(peer)) instanceof StreamLink link
+                && !local.inbox.isClosed()
+                && link.sendNote(local, peer, note)) {
             dirty.add(link);
         }
     }
 
+    /** Does nothing on a host, whose groups share {@link #flushAll}. */
     @Override
     public void flush() {
-        for (int i = 0; i < dirty.size(); i++) {
-            dirty.get(i).flush();
+        if (!config.host) {
+            flushAll();
         }
-        dirty.clear();
+    }
+
+    /** Sends what all groups have queued, as one frame for each peer. On a host, any thread may call. */
+    public void flushAll() {
+        for (PeerLink link = dirty.poll(); link != null; link = dirty.poll()) {
+            link.flush();
+        }
     }
 
     /**
@@ -248,9 +303,11 @@ public final class GrpcTransport implements Transport {
     }
 
     private PeerLink newLink(long id) {
-        return config.dialect == Dialect.RAFT_RS
-                ? new RaftifyLink(config, inbox, scheduler, dialer, id)
-                : new StreamLink(config, inbox, scheduler, dialer, identity, id, () -> streams.sourceOf(id));
+        if (config.dialect == Dialect.RAFT_RS) {
+            return new RaftifyLink(config, new MessageQueue(config, root.inbox, id), scheduler, dialer, id);
+        }
+        SendQueue queue = config.host ? new GroupQueues(config) : new MessageQueue(config, root.inbox, id);
+        return new StreamLink(config, queue, scheduler, dialer, identity, id, () -> streams.sourceOf(id));
     }
 
     @Override
@@ -282,7 +339,7 @@ public final class GrpcTransport implements Transport {
     }
 
     private void shutDown() {
-        inbox.close();
+        groups.close();
         server.shutdown();
         links.values().forEach(PeerLink::close);
         outgoing.cancelAll("this node is closing");
@@ -302,5 +359,75 @@ public final class GrpcTransport implements Transport {
         Waiting.upTo(CLOSE_MILLIS, snapshotExecutor::awaitTermination);
         threads.close(CLOSE_MILLIS);
         server.closeSockets();
+    }
+
+    /**
+     * The transport of an attached group, whose node addresses it as group 0. A message goes to the host whose id is the lower
+     * half of its receiver's id, so peers are set and removed only in the host's transport. Messages that the node does not
+     * take at once are dropped.
+     */
+    public final class Group implements Transport {
+        private final LocalGroup local;
+        private final GrpcClient groupClient;
+
+        private Group(LocalGroup local) {
+            this.local = local;
+            groupClient = clientOf(local);
+        }
+
+        /** Single requests over the host's connections, in this member's name and by default for its group. */
+        public GrpcClient client() {
+            return groupClient;
+        }
+
+        @Override
+        public void start(Inbound inbound) {
+            GrpcTransport.start(local, inbound);
+        }
+
+        @Override
+        public void send(long group, Message message) {
+            GrpcTransport.this.send(local, group, message);
+        }
+
+        @Override
+        public void sendNote(long group, long peer, byte[] note) {
+            GrpcTransport.this.sendNote(local, peer, note);
+        }
+
+        @Override
+        public void cancelSnapshots(long group) {
+            outgoing.cancel(local, NO_LONGER_LEADS);
+        }
+
+        /** Does nothing: see {@link GrpcTransport#flushAll}. */
+        @Override
+        public void flush() {}
+
+        @Override
+        public void setPeer(long id, String address) {}
+
+        @Override
+        public void removePeer(long id) {}
+
+        /**
+         * Ends the group's messages and snapshots, and waits while a snapshot is being written to its store. Its requests are
+         * answered until {@link #detach}.
+         */
+        @Override
+        public void close() {
+            local.inbox.close();
+            links.values().forEach(link -> link.forget(local));
+            CallerThreads.run(() -> {
+                outgoing.cancel(local, "its group is closing");
+                server.dropSnapshots(local);
+            });
+        }
+
+        /** Closes this transport, and refuses the group's further requests. The group may then be attached again. */
+        public void detach() {
+            close();
+            groups.detach(local);
+        }
     }
 }

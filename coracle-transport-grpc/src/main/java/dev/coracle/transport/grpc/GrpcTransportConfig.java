@@ -61,6 +61,16 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
+        /**
+         * Whether this node is a host, to whose transport further groups can be {@linkplain GrpcTransport#attach attached};
+         * false by default. A host's id is below 2^32, its group is 0 and its dialect is native. All limits are shared
+         * between its groups.
+         */
+        public Builder host(boolean value) {
+            settings.host = value;
+            return this;
+        }
+
         /** The cluster; not 0. */
         public Builder clusterId(long value) {
             settings.clusterId = value;

@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param version the protocol's version, {@link #VERSION} here
  * @param clusterId the cluster
- * @param group the group within it
+ * @param group the group within it, or -1 if the opener is a host, whose stream carries all its groups
  * @param node the opener's id
  * @param incarnation the identity of the opener's data directory
  * @param receiver the id of the node that it wants

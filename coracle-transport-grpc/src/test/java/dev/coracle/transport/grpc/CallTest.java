@@ -195,8 +195,8 @@ class CallTest {
         NetworkThreads threads = new NetworkThreads(1);
         Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
         try {
-            CompletableFuture<byte[]> open = new CallClient(threads, dialer, 0, "", 1 << 20, 1)
-                    .call(77, b.boundAddress(), 1, bytes("x"), LONG, false);
+            CompletableFuture<byte[]> open = new CallClient(threads, dialer, "", 1 << 20, 1)
+                    .call(0, 77, b.boundAddress(), 1, bytes("x"), LONG, false);
             threads.control.shutdown();
             dialer.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
             assertThatThrownBy(() -> open.get(RecordingInbound.PATIENCE_SECONDS, TimeUnit.SECONDS))

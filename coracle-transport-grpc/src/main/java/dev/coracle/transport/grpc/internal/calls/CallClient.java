@@ -5,6 +5,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.Libraries;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
@@ -31,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Sends requests: in frames to nodes that offer them, otherwise as unary gRPC calls. Thread-safe. */
@@ -40,7 +42,7 @@ public final class CallClient {
 
     private final Dialer dialer;
     private final NetworkThreads threads;
-    private final long from;
+
     private final String clusterKind;
     private final int maxRequestBytes;
     private final int maxCalls;
@@ -51,11 +53,9 @@ public final class CallClient {
 
     private boolean closed;
 
-    public CallClient(
-            NetworkThreads threads, Dialer dialer, long from, String clusterKind, int maxFrameBytes, int maxCalls) {
+    public CallClient(NetworkThreads threads, Dialer dialer, String clusterKind, int maxFrameBytes, int maxCalls) {
         this.dialer = dialer;
         this.threads = threads;
-        this.from = from;
         this.clusterKind = clusterKind;
         this.maxRequestBytes = maxFrameBytes - Batch.OVERHEAD_BYTES;
         this.maxCalls = maxCalls;
@@ -64,10 +64,11 @@ public final class CallClient {
     /**
      * Sends a {@link CallRequest}. The future fails with a {@link CallException}, at the timeout at the latest.
      *
+     * @param from the id of the member that asks, or 0 for none
      * @param inBundle whether the request may wait briefly to share a bundle with others
      */
     public CompletableFuture<byte[]> call(
-            long clusterId, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
+            long from, long clusterId, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
         if (kind < 0) {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
@@ -84,6 +85,26 @@ public final class CallClient {
             }
         }
         return unary(address, GrpcMethods.CALL, Payload.of(CallRequest.CODEC, call), timeout, bytes -> bytes);
+    }
+
+    /** Makes a {@link #call} for one of the groups of a host, which must leave room for the requests of the others. */
+    public CompletableFuture<byte[]> withinShare(
+            RequestShare share, String address, Supplier<CompletableFuture<byte[]>> call) {
+        if (!share.maybeTake(0, (long) maxCalls - pendingCalls.get(), 0)) {
+            return CompletableFuture.failedFuture(new CallException(
+                    CallException.Kind.OVERLOADED,
+                    false,
+                    address + ": this group has used up its share of " + maxCalls + " pending requests"));
+        }
+        CompletableFuture<byte[]> future;
+        try {
+            future = call.get();
+        } catch (RuntimeException | Error e) {
+            share.release(0);
+            throw e;
+        }
+        CompletableFuture<byte[]> unused = future.whenComplete((reply, failure) -> share.release(0));
+        return future;
     }
 
     /** Counts a request as pending and returns null, or returns the reason for refusing it. */

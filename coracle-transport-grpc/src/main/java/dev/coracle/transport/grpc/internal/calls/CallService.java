@@ -6,7 +6,11 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
@@ -14,16 +18,14 @@ import io.grpc.Status;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the cluster and the caller of a {@link CallRequest}, and passes it to the {@link CallHandler}. */
+/** Checks the cluster and the caller of a {@link CallRequest}, and passes it to the {@link CallHandler} of its group. */
 public final class CallService implements RequestDispatcher.Handler {
-    private final long clusterId;
-    private final Admission admission;
-    private final CallHandler callHandler;
+    private final GrpcSettings config;
+    private final LocalGroups groups;
 
-    public CallService(long clusterId, Admission admission, CallHandler callHandler) {
-        this.clusterId = clusterId;
-        this.admission = admission;
-        this.callHandler = callHandler;
+    public CallService(GrpcSettings config, LocalGroups groups) {
+        this.config = config;
+        this.groups = groups;
     }
 
     @Override
@@ -34,37 +36,52 @@ public final class CallService implements RequestDispatcher.Handler {
 
     /** Checks a request. The result handles its payload, and those of others of the same kind between the same parties. */
     RequestDispatcher.Handler handlerFor(CallRequest request, Connection connection) {
+        LocalGroup group = groups.ofCluster(request.clusterId());
+        if (group == null) {
+            Status unknown = unknownCluster(request.clusterId());
+            return (payload, same, reply) -> reply.refused(unknown);
+        }
         Status refusal;
         try {
-            refusal = refusal(request, connection);
+            refusal = refusal(request, group, connection);
         } catch (RuntimeException e) {
             // The dispatcher reports what a handler throws.
             return (payload, same, reply) -> {
                 throw e;
             };
         }
+        CallHandler callHandler = group.callHandler;
         long from = request.from();
         int kind = request.kind();
         return (payload, same, reply) -> {
             if (refusal != null) {
                 reply.refused(refusal);
-            } else if (reply.admit(from != 0, callHandler.isEssential(kind))) {
+                return;
+            }
+            boolean essential = callHandler.isEssential(kind);
+            RequestShare share = essential ? null : group.requests;
+            if (reply.admit(from != 0, essential) && (share == null || reply.admit(share, payload.length))) {
                 callHandler.handle(from, kind, payload, responder(reply));
             }
         };
     }
 
-    private @Nullable Status refusal(CallRequest request, Connection connection) {
-        if (request.clusterId() != 0 && request.clusterId() != clusterId) {
-            return Status.FAILED_PRECONDITION.withDescription(
-                    PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", clusterId, request.clusterId())
-                            .text());
-        }
-        Verdict kind = admission.admitKind(request.clusterKind());
+    /** A host cannot tell a group that it does not run from another cluster, so it refuses both alike. */
+    private Status unknownCluster(long clusterId) {
+        String text = PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
+                .text();
+        return Status.FAILED_PRECONDITION.withDescription(
+                config.host ? text + ", and no group with that cluster id runs on this host" : text);
+    }
+
+    private @Nullable Status refusal(CallRequest request, LocalGroup group, Connection connection) {
+        Admission admission = config.admission;
+        // The kind is the root group's. A caller has learnt the cluster id of any other group from there.
+        Verdict kind = group.id == LocalGroup.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {
             return Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text());
         }
-        Verdict verdict = admission.admitCall(request.from(), request.kind(), connection);
+        Verdict verdict = admission.admitCall(config.nodeOf(request.from()), request.kind(), connection);
         return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
     }
 

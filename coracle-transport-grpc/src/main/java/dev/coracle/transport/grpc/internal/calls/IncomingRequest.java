@@ -4,12 +4,14 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.port.PendingReplies;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +22,9 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
 
     private static final AtomicIntegerFieldUpdater<IncomingRequest> ENDED =
             AtomicIntegerFieldUpdater.newUpdater(IncomingRequest.class, "ended");
+
+    private static final AtomicReferenceFieldUpdater<IncomingRequest, @Nullable RequestShare> SHARE =
+            AtomicReferenceFieldUpdater.newUpdater(IncomingRequest.class, RequestShare.class, "share");
 
     /** A reply up to this size needs no more memory than the error that would replace it, so it is always sent. */
     private static final int UNCOUNTED_BYTES = 256;
@@ -34,15 +39,30 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final Status NO_MEMORY = Status.RESOURCE_EXHAUSTED.withDescription(
             "too many bytes of replies are queued for slow connections: send fewer requests at once, or raise the node's heap");
 
+    private static final Status SHARE_USED_UP = Status.RESOURCE_EXHAUSTED.withDescription(
+            "this group has used up its share of the host's pending requests: send it fewer requests at once");
+
+    /** Compares a group's share with what is free on the port. */
+    interface Shares {
+        /** @param reserved whether the request may use the capacity reserved for members */
+        boolean maybeTake(RequestShare share, int bytes, boolean reserved);
+    }
+
     private final RequestDispatcher.Handler handler;
     private final Connection connection;
     private final @Nullable AcceptedConnection caller;
     private final @Nullable Status clientRefusal;
+    private final Shares shares;
     private final int maxResponseBytes;
     private final RequestDispatcher.Outcome outcome;
 
     /** 1 once the request has been completed. */
     private volatile int ended;
+
+    /** The share that counts this request with {@link #shareBytes}. Whoever clears it releases the request there. */
+    private volatile @Nullable RequestShare share;
+
+    private int shareBytes;
 
     // Written before the handler passes the request to another thread.
     private byte @Nullable [] retained;
@@ -59,12 +79,14 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             Connection connection,
             @Nullable AcceptedConnection caller,
             @Nullable Status clientRefusal,
+            Shares shares,
             int maxResponseBytes,
             RequestDispatcher.Outcome outcome) {
         this.handler = handler;
         this.connection = connection;
         this.caller = caller;
         this.clientRefusal = clientRefusal;
+        this.shares = shares;
         this.maxResponseBytes = maxResponseBytes;
         this.outcome = outcome;
     }
@@ -93,6 +115,29 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             refused(refusal);
         }
         return refusal == null;
+    }
+
+    @Override
+    public boolean admit(RequestShare newShare, int bytes) {
+        // A retry is counted already.
+        releaseShare();
+        if (!shares.maybeTake(newShare, bytes, reserved)) {
+            refused(SHARE_USED_UP);
+            return false;
+        }
+        shareBytes = bytes;
+        share = newShare;
+        if (hasEnded()) {
+            releaseShare();
+        }
+        return true;
+    }
+
+    private void releaseShare() {
+        RequestShare taken = share == null ? null : SHARE.getAndSet(this, null);
+        if (taken != null) {
+            taken.release(shareBytes);
+        }
     }
 
     private @Nullable Status refusal(boolean member, boolean essential) {
@@ -196,6 +241,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             release.run();
             return;
         }
+        releaseShare();
         outcome.ended(status, response, refused, release);
         if (mayBePostponed && caller != null) {
             caller.replies().ended(this);

@@ -6,6 +6,7 @@ import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.port.RequestBudget;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -44,6 +45,7 @@ public final class RequestDispatcher {
     private final boolean acceptsFrames;
     private final RequestBudget budget;
     private final AtomicInteger calls = new AtomicInteger();
+    private final IncomingRequest.Shares shares = this::maybeTake;
 
     /** @param acceptsFrames whether replies carry the {@link #FRAMES} trailer */
     public RequestDispatcher(
@@ -67,6 +69,13 @@ public final class RequestDispatcher {
          * @return false if the request has been refused
          */
         boolean admit(boolean member, boolean essential);
+
+        /**
+         * Counts an admitted request against its group's share until it is complete.
+         *
+         * @return false if the request has been refused
+         */
+        boolean admit(RequestShare share, int bytes);
 
         void done(Payload response);
 
@@ -148,7 +157,11 @@ public final class RequestDispatcher {
     private IncomingRequest newRequest(
             Handler handler, Connection connection, @Nullable AcceptedConnection caller, int pending, Outcome outcome) {
         return new IncomingRequest(
-                handler, connection, caller, pending > maxCalls ? tooMany : null, maxResponseBytes, outcome);
+                handler, connection, caller, pending > maxCalls ? tooMany : null, shares, maxResponseBytes, outcome);
+    }
+
+    private boolean maybeTake(RequestShare share, int bytes, boolean reserved) {
+        return share.maybeTake(bytes, (reserved ? maxCallsWithReserve : maxCalls) - calls.get(), budget.freeBytes());
     }
 
     private Handler limited(Handler handler) {

@@ -26,8 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcSettings extends TransportSettings {
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
     public static final int DEFAULT_MAX_CALLS = 10_000;
+    /** The group that a host states in its handshakes. Single members of all versions refuse it. */
+    public static final long ALL_GROUPS = -1;
+
+    private static final long HOST_ID_MASK = 0xffff_ffffL;
     private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
 
+    public boolean host;
     public long incarnation;
     public Dialect dialect = Dialect.NATIVE;
 
@@ -71,6 +76,21 @@ public final class GrpcSettings extends TransportSettings {
                 "snapshotBytesPerSecond",
                 snapshotBytesPerSecond,
                 "must be 0, for no limit, or at least chunkBytes " + chunkBytes);
+        if (host) {
+            require(id == nodeOf(id), "id", id, "must be below 2^32 on a host");
+            require(group == 0, "group", group, "must be 0 on a host, whose other groups are attached");
+            require(dialect == Dialect.NATIVE, "dialect", dialect, "must be NATIVE on a host");
+        }
+    }
+
+    /** The node that runs a member: among hosts the lower half of its id, and otherwise the member itself. */
+    public long nodeOf(long member) {
+        return host ? member & HOST_ID_MASK : member;
+    }
+
+    /** The group that this node states in its handshakes, and expects in those of its peers. */
+    public long handshakeGroup() {
+        return host ? ALL_GROUPS : group;
     }
 
     /** The largest gRPC message that the server accepts. */

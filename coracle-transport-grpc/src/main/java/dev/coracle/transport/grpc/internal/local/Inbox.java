@@ -2,19 +2,17 @@ package dev.coracle.transport.grpc.internal.local;
 
 import dev.coracle.node.Transport.Inbound;
 import dev.coracle.raft.Message;
-import io.grpc.Status;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Delivers messages and reports to the local node, from its start until the transport closes. Thread-safe. */
+/** Delivers messages and reports to the local node of one group, from its start until its transport closes. Thread-safe. */
 public final class Inbox {
-    private final long id;
+
     private final long group;
     private volatile @Nullable Inbound inbound;
     private volatile boolean closed;
 
-    public Inbox(long id, long group) {
-        this.id = id;
+    public Inbox(long group) {
         this.group = group;
     }
 
@@ -73,22 +71,5 @@ public final class Inbox {
         if (in != null && !closed) {
             in.snapshotStatus(group, peer, failed);
         }
-    }
-
-    /** Returns why a message received from {@code sender} is invalid, or null if it is valid. */
-    public @Nullable Status fault(Message message, long sender) {
-        if (message.type().isLocal()) {
-            return Status.INVALID_ARGUMENT.withDescription(
-                    "Message.type: " + message.type().etcdName() + " is a local message and must not be sent");
-        }
-        if (message.from() != sender) {
-            return Status.INVALID_ARGUMENT.withDescription("Message.from: " + Long.toUnsignedString(message.from())
-                    + " is not the sender " + Long.toUnsignedString(sender));
-        }
-        if (message.to() != id) {
-            return Status.INVALID_ARGUMENT.withDescription("Message.to: " + Long.toUnsignedString(message.to())
-                    + " is not this node, " + Long.toUnsignedString(id));
-        }
-        return null;
     }
 }

@@ -30,7 +30,7 @@ public final class LocalIdentity {
         return new Handshake(
                 Handshake.VERSION,
                 config.clusterId,
-                config.group,
+                config.handshakeGroup(),
                 config.id,
                 config.incarnation,
                 receiver,

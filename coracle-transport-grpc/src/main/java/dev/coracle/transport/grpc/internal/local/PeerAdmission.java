@@ -62,12 +62,18 @@ public final class PeerAdmission {
             } else {
                 config.listener.misaddressed(handshake);
             }
-            return config.admission.isWaiting()
-                    ? Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is no member yet")
-                    : mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
+            if (config.admission.isWaiting()) {
+                return Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is no member yet");
+            }
+            Verdict other = mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
+            return isOtherSort(handshake)
+                    ? Verdict.refused(RefusalCode.CLUSTER, other.text() + "; " + otherSort(config.host))
+                    : other;
         }
-        if (handshake.group() != config.group) {
-            return mismatch(RefusalCode.GROUP, "group", config.group, handshake.group());
+        if (handshake.group() != config.handshakeGroup()) {
+            return isOtherSort(handshake)
+                    ? Verdict.refused(RefusalCode.GROUP, otherSort(config.host))
+                    : mismatch(RefusalCode.GROUP, "group", config.group, handshake.group());
         }
         if (config.dialect == Dialect.RAFT_RS) {
             return Verdict.refused(RefusalCode.DIALECT, "this cluster speaks raftify's protocol");
@@ -95,6 +101,18 @@ public final class PeerAdmission {
                             : "another node has the id of this one, " + Long.toUnsignedString(config.id));
         }
         return config.admission.admit(handshake, connection);
+    }
+
+    private boolean isOtherSort(Handshake handshake) {
+        return config.host != (handshake.group() == GrpcSettings.ALL_GROUPS);
+    }
+
+    /** Why a host and a single member refuse each other, in the words of the one that was called. */
+    public static String otherSort(boolean hostWasCalled) {
+        return (hostWasCalled
+                        ? "this is a host of many groups, and the caller is a single member"
+                        : "this is a single member, and the caller is a host of many groups")
+                + ". They cannot be in one cluster: correct the address";
     }
 
     /** Refuses a removed node and accepts any other. */

@@ -17,7 +17,7 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
             new RequestBudget(Runtime.getRuntime().maxMemory() / 8);
 
     /** A request up to this size is never refused, so that joins, administration and small commands get through. */
-    private static final int SMALL_BYTES = 2 << 10;
+    static final int SMALL_BYTES = 2 << 10;
 
     private static final Context.Key<Account> ACCOUNT = Context.key("coracle-request-bytes");
 
@@ -41,6 +41,11 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
     public boolean add(long arrivedBytes, long requestBytes) {
         // Only the other requests count against the limit, so that a request of any size can be served.
         return usedBytes.addAndGet(arrivedBytes) - requestBytes <= maxBytes || requestBytes <= SMALL_BYTES;
+    }
+
+    /** The bytes that are left; negative if more are in use than the limit. */
+    public long freeBytes() {
+        return maxBytes - usedBytes.get();
     }
 
     public void release(long bytes) {

@@ -16,6 +16,7 @@ import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
@@ -38,6 +39,7 @@ public final class RaftService {
     private static final int OFFER_RETRY_MILLIS = 5;
 
     private final GrpcSettings config;
+    private final LocalGroups groups;
     private final Inbox inbox;
     private final Scheduler scheduler;
     private final Executor snapshotExecutor;
@@ -47,13 +49,14 @@ public final class RaftService {
 
     public RaftService(
             GrpcSettings config,
-            Inbox inbox,
+            LocalGroups groups,
             Scheduler scheduler,
             Executor snapshotExecutor,
             PeerAdmission peers,
             RequestDispatcher dispatcher) {
         this.config = config;
-        this.inbox = inbox;
+        this.groups = groups;
+        this.inbox = groups.root.inbox;
         this.scheduler = scheduler;
         this.snapshotExecutor = snapshotExecutor;
         this.peers = peers;
@@ -136,7 +139,7 @@ public final class RaftService {
         if (!inbox.isStarted()) {
             return Status.UNAVAILABLE.withDescription(Statuses.STARTING);
         }
-        Status fault = inbox.fault(message, message.from());
+        Status fault = groups.fault(message, message.from());
         if (fault != null) {
             return fault;
         }

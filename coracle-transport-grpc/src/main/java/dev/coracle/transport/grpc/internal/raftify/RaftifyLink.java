@@ -2,8 +2,9 @@ package dev.coracle.transport.grpc.internal.raftify;
 
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.streams.MessageQueue;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
+import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
@@ -23,11 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftifyLink extends PeerLink {
     private final Dialer dialer;
+    private final MessageQueue messages;
     private boolean connected;
     private @Nullable PendingSend current;
 
-    public RaftifyLink(GrpcSettings config, Inbox inbox, Scheduler scheduler, Dialer dialer, long peer) {
-        super(config, inbox, scheduler, peer);
+    public RaftifyLink(GrpcSettings config, MessageQueue messages, Scheduler scheduler, Dialer dialer, long peer) {
+        super(config, messages, scheduler, peer);
+        this.messages = messages;
         this.dialer = dialer;
     }
 
@@ -44,7 +47,7 @@ public final class RaftifyLink extends PeerLink {
             PendingSend pending = current;
             current = null;
             pending.call.cancel(reason, null);
-            release(pending.queued);
+            messages.release(pending.queued);
         }
     }
 
@@ -69,7 +72,7 @@ public final class RaftifyLink extends PeerLink {
         if (!connected || current != null || target == null) {
             return;
         }
-        Queued next = queue.poll();
+        Queued next = messages.poll();
         if (next == null) {
             return;
         }
@@ -94,13 +97,13 @@ public final class RaftifyLink extends PeerLink {
             return;
         }
         current = null;
-        release(pending.queued);
+        messages.release(pending.queued);
         if (status.isOk()) {
             markConnected();
             markHealthy();
             pump();
             if (current == null) {
-                caughtUp();
+                messages.caughtUp();
             }
         } else {
             connected = false;

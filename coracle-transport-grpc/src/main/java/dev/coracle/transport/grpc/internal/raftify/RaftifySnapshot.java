@@ -4,6 +4,7 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
 import dev.coracle.transport.grpc.internal.wire.Payload;
@@ -34,9 +35,10 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
             GrpcSettings config,
             TransferResources resources,
             Dialer dialer,
+            LocalGroup group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address) {
-        super(config, resources, message, address);
+        super(config, resources, group, message, address);
         this.dialer = dialer;
     }
 

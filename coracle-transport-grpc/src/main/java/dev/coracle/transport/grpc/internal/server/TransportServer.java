@@ -11,7 +11,8 @@ import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameTls;
 import dev.coracle.transport.grpc.internal.frames.FramedService;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnections;
 import dev.coracle.transport.grpc.internal.port.ProtocolDetector;
@@ -64,13 +65,13 @@ public final class TransportServer {
             InetSocketAddress address,
             NetworkThreads threads,
             TransferResources transfers,
-            Inbox inbox,
+            LocalGroups groups,
             PeerAdmission admission,
             InboundStreams streams) {
         this.config = config;
         this.threads = threads;
         snapshotExecutor = transfers.disk();
-        snapshots = new IncomingSnapshots(config, inbox, transfers);
+        snapshots = new IncomingSnapshots(config, transfers);
         Scheduler scheduler = transfers.scheduler();
         FrameTls tls = FrameTls.of(config.serverCredentials);
         boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
@@ -84,11 +85,11 @@ public final class TransportServer {
                 config.maxFrameBytes - Batch.OVERHEAD_BYTES,
                 acceptsFrames,
                 requestBudget);
-        CallService calls = new CallService(config.clusterId, config.admission, config.callHandler);
+        CallService calls = new CallService(config, groups);
         FramedService messages = new FramedService(
                 FrameConnection.PREFACE,
                 config.maxFrameBytes,
-                call -> new InboundStream(config, inbox, scheduler, admission, acceptsFrames, streams, call).begin());
+                call -> new InboundStream(config, groups, scheduler, admission, acceptsFrames, streams, call).begin());
         FramedService requests = new FramedService(
                 FrameConnection.CALLS,
                 CallBatcher.frameLimit(config.maxFrameBytes),
@@ -98,7 +99,7 @@ public final class TransportServer {
                 FrameConnection.SNAPSHOT,
                 config.maxFrameBytes,
                 () -> new SerialExecutor(snapshotExecutor),
-                call -> new SnapshotReceiver(config, inbox, transfers, admission, snapshots, call).begin());
+                call -> new SnapshotReceiver(config, groups, transfers, admission, snapshots, call).begin());
         ServerServiceDefinition peerService = ServerServiceDefinition.builder(GrpcMethods.PEER_SERVICE)
                 .addMethod(
                         GrpcMethods.MESSAGES.server,
@@ -108,13 +109,19 @@ public final class TransportServer {
                         (call, headers) -> chunks.handler().apply(call))
                 .addMethod(GrpcMethods.CALL.server, dispatcher.budgeted(calls, threads.handlers))
                 .build();
-        RaftService raftService = new RaftService(config, inbox, scheduler, snapshotExecutor, admission, dispatcher);
+        RaftService raftService = new RaftService(config, groups, scheduler, snapshotExecutor, admission, dispatcher);
 
         connections =
                 new AcceptedConnections(config.maxIncomingConnections, config.replyBudget, scheduler, threads.handlers);
         List<FramedService> framed = acceptsFrames ? List.of(messages, requests, chunks) : List.of();
         ProtocolDetector detector = new ProtocolDetector(
-                threads.eventLoops, config.handshakeTimeout, inbox::isClosed, tls, connections, encrypted, framed);
+                threads.eventLoops,
+                config.handshakeTimeout,
+                groups.root.inbox::isClosed,
+                tls,
+                connections,
+                encrypted,
+                framed);
         try {
             server = newServer(address, detector, List.of(peerService, raftService.definition()));
         } catch (RuntimeException e) {
@@ -190,6 +197,11 @@ public final class TransportServer {
     /** Discards the incoming snapshots, on a snapshot thread. */
     public void dropSnapshots() {
         snapshotExecutor.execute(snapshots::close);
+    }
+
+    /** Discards the incoming snapshots of a group whose inbox was closed, on this thread. */
+    public void dropSnapshots(LocalGroup group) {
+        snapshots.drop(group);
     }
 
     /** Closes the sockets that are still open after all threads have ended. */

@@ -7,7 +7,7 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
@@ -43,7 +43,7 @@ final class IncomingSnapshot {
     }
 
     private final GrpcSettings config;
-    private final Inbox inbox;
+    final LocalGroup group;
     private final TransferResources resources;
     private final Consumer<IncomingSnapshot> onEnd;
     private final long sender;
@@ -73,15 +73,15 @@ final class IncomingSnapshot {
     /** @param onEnd called once, when the transfer is dropped; it must not call back into this object */
     IncomingSnapshot(
             GrpcSettings config,
-            Inbox inbox,
+            LocalGroup group,
             TransferResources resources,
             SnapshotHead head,
             Consumer<IncomingSnapshot> onEnd) {
         this.config = config;
-        this.inbox = inbox;
+        this.group = group;
         this.resources = resources;
         this.onEnd = onEnd;
-        sender = head.handshake().node();
+        sender = head.message().from();
         incarnation = head.handshake().incarnation();
         metadata = head.message().snapshot().metadata();
         sizeBytes = head.sizeBytes();
@@ -90,6 +90,10 @@ final class IncomingSnapshot {
 
     long sender() {
         return sender;
+    }
+
+    String senderName() {
+        return group.nameOf(sender);
     }
 
     long index() {
@@ -102,7 +106,7 @@ final class IncomingSnapshot {
 
     /** Whether a head announces this same snapshot from the same sender, so that the transfer can resume. */
     boolean matches(SnapshotHead head) {
-        return sender == head.handshake().node()
+        return sender == head.message().from()
                 && incarnation == head.handshake().incarnation()
                 && metadata.equals(head.message().snapshot().metadata())
                 && sizeBytes == head.sizeBytes();
@@ -136,15 +140,10 @@ final class IncomingSnapshot {
         }
         term = head.message().term();
         if (stage == Stage.RECEIVING && sink == null) {
-            sink = config.snapshots.create(config.group, metadata);
+            sink = group.snapshots.create(config.group, metadata);
         }
         if (heldBytes > 0) {
-            LOG.info(
-                    "snapshot {} from {}: {} of {} bytes were received",
-                    index(),
-                    Logs.node(sender),
-                    heldBytes,
-                    sizeBytes);
+            LOG.info("snapshot {} from {}: {} of {} bytes were received", index(), senderName(), heldBytes, sizeBytes);
         }
         return reply();
     }
@@ -195,7 +194,7 @@ final class IncomingSnapshot {
         closeSink();
         checksum.reset();
         heldBytes = 0;
-        sink = config.snapshots.create(config.group, metadata);
+        sink = group.snapshots.create(config.group, metadata);
     }
 
     private boolean complete(long expectedChecksum) throws StatusException, StorageException, IOException {
@@ -212,7 +211,7 @@ final class IncomingSnapshot {
             closeSink();
             stage = Stage.STORED;
             unannounced = true;
-            LOG.info("snapshot {} from {}: stored", index(), Logs.node(sender));
+            LOG.info("snapshot {} from {}: stored", index(), senderName());
         }
         lastChunkReceived = true;
         return true;
@@ -228,13 +227,16 @@ final class IncomingSnapshot {
         if (unannounced) {
             try {
                 // The data is in the store. Any data that the sender left inside the message is ignored.
-                if (!inbox.offer(new Message.InstallSnapshot(sender, config.id, term, Snapshot.of(metadata)))) {
-                    resources.scheduler().later(this::deliver, OFFER_RETRY_MILLIS);
+                if (!group.inbox.offer(
+                        new Message.InstallSnapshot(sender, group.member, term, Snapshot.of(metadata)))) {
+                    if (!group.inbox.isClosed()) {
+                        resources.scheduler().later(this::deliver, OFFER_RETRY_MILLIS);
+                    }
                     return;
                 }
                 unannounced = false;
             } catch (RuntimeException e) {
-                LOG.error("the node failed to process a snapshot from {}", Logs.node(sender), e);
+                LOG.error("the node failed to process a snapshot from {}", senderName(), e);
                 abort(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
                 return;
             }
@@ -287,7 +289,7 @@ final class IncomingSnapshot {
                 LOG.warn(
                         "snapshot {} from {}: {} of {} bytes are dropped, because the sender did not resume within {} ms",
                         index(),
-                        Logs.node(sender),
+                        senderName(),
                         heldBytes,
                         sizeBytes,
                         config.snapshotResumeTimeout.toMillis());

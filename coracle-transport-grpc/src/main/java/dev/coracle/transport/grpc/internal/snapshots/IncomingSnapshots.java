@@ -2,53 +2,62 @@ package dev.coracle.transport.grpc.internal.snapshots;
 
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots being received or waiting to be resumed: at most one per sender, and a limited number in total. A
- * waiting transfer is evicted by a snapshot that is at least as new, or by any snapshot when the limit is reached.
+ * The snapshots being received or waiting to be resumed: at most one per group and sender, and a limited number in total. A
+ * waiting transfer is evicted by a snapshot of its group that is at least as new, or by any snapshot when the limit is reached.
  *
- * <p>Invariant: all transfers are of one term. The node would ignore the snapshot of an earlier leader, and the disk may have
- * room for only one.
+ * <p>Invariant: all transfers of a group are of one term. The node would ignore the snapshot of an earlier leader, and the disk
+ * may have room for only one.
+ *
+ * <p>A host that has joined gets snapshots of many groups from several hosts at once. So at the limit it keeps their connections in
+ * a queue. If it refused them, the sender whose transfer has just ended would always get the free place.
  */
 public final class IncomingSnapshots {
     /** The transfer to which a connection was attached, and its progress at that time. */
     record Attachment(IncomingSnapshot snapshot, SnapshotReply held) {}
 
+    /** Each sender runs only a few transfers at once. */
+    private static final int MAX_QUEUED = 64;
+
+    /** How long an interrupted transfer keeps its place from the queued connections. */
+    private static final long RESUME_GRACE_MILLIS = 2_000;
+
     private final GrpcSettings config;
-    private final Inbox inbox;
     private final TransferResources resources;
 
-    /** In order of arrival. */
-    private final Map<Long, IncomingSnapshot> bySender = new LinkedHashMap<>();
+    // Both in order of arrival.
+    private final List<IncomingSnapshot> transfers = new ArrayList<>();
+    private final List<SnapshotReceiver> queued = new ArrayList<>();
 
     private boolean closed;
 
-    public IncomingSnapshots(GrpcSettings config, Inbox inbox, TransferResources resources) {
+    public IncomingSnapshots(GrpcSettings config, TransferResources resources) {
         this.config = config;
-        this.inbox = inbox;
         this.resources = resources;
     }
 
     /**
-     * Starts or resumes the transfer that a head announces. Returns null at the limit, and after closing.
+     * Starts or resumes the transfer that a head announces. Returns null if the connection was queued; it is then told to
+     * {@linkplain SnapshotReceiver#retry retry}.
      *
-     * @throws StatusException if a leader of a later term is sending one
+     * @throws StatusException at the limit, after closing, and if a leader of a later term is sending one
      */
     @Nullable
-    Attachment begin(SnapshotHead head, SnapshotReceiver source) throws StorageException, StatusException {
+    Attachment begin(LocalGroup group, SnapshotHead head, SnapshotReceiver source)
+            throws StorageException, StatusException {
         while (true) {
-            IncomingSnapshot snapshot = findOrAdd(head);
+            IncomingSnapshot snapshot = findOrAdd(group, head, source);
             if (snapshot == null) {
                 return null;
             }
@@ -68,61 +77,110 @@ public final class IncomingSnapshots {
         }
     }
 
-    private @Nullable IncomingSnapshot findOrAdd(SnapshotHead head) throws StatusException {
+    private @Nullable IncomingSnapshot findOrAdd(LocalGroup group, SnapshotHead head, SnapshotReceiver source)
+            throws StatusException {
         List<IncomingSnapshot> outdated;
         IncomingSnapshot added;
         synchronized (this) {
-            if (bySender.values().stream()
-                    .anyMatch(transfer -> transfer.term() > head.message().term())) {
+            if (transfers.stream()
+                    .anyMatch(transfer -> transfer.group.equals(group)
+                            && transfer.term() > head.message().term())) {
                 throw Status.ABORTED
                         .withDescription("a leader of a later term is sending its snapshot")
                         .asException();
             }
-            IncomingSnapshot same = bySender.get(head.handshake().node());
-            if (same != null && same.matches(head)) {
-                return same;
+            for (IncomingSnapshot transfer : transfers) {
+                if (transfer.group.equals(group) && transfer.matches(head)) {
+                    return transfer;
+                }
             }
-            outdated = outdatedBy(head);
-            if (closed || bySender.size() - outdated.size() >= config.maxIncomingSnapshots) {
-                return null;
+            if (closed || group.inbox.isClosed()) {
+                throw Status.UNAVAILABLE.withDescription(Statuses.CLOSING).asException();
             }
-            outdated.forEach(this::remove);
-            added = new IncomingSnapshot(config, inbox, resources, head, this::remove);
-            bySender.put(added.sender(), added);
+            outdated = outdatedBy(group, head);
+            if (transfers.size() - outdated.size() >= config.maxIncomingSnapshots) {
+                if (config.host && queued.size() < MAX_QUEUED) {
+                    queued.add(source);
+                    return null;
+                }
+                throw Status.RESOURCE_EXHAUSTED
+                        .withDescription("more than " + config.maxIncomingSnapshots + " snapshots are arriving")
+                        .asException();
+            }
+            transfers.removeAll(outdated);
+            added = new IncomingSnapshot(config, group, resources, head, this::remove);
+            transfers.add(added);
         }
         outdated.forEach(
                 transfer -> transfer.abort(Status.ABORTED.withDescription("another snapshot replaced this one")));
         return added;
     }
 
-    private List<IncomingSnapshot> outdatedBy(SnapshotHead head) {
+    private List<IncomingSnapshot> outdatedBy(LocalGroup group, SnapshotHead head) {
         List<IncomingSnapshot> outdated = new ArrayList<>();
         List<IncomingSnapshot> others = new ArrayList<>();
-        for (IncomingSnapshot transfer : bySender.values()) {
-            if (transfer.sender() == head.handshake().node()
-                    || transfer.term() < head.message().term()) {
+        for (IncomingSnapshot transfer : transfers) {
+            boolean sameGroup = transfer.group.equals(group);
+            if (sameGroup
+                    && (transfer.sender() == head.message().from()
+                            || transfer.term() < head.message().term())) {
                 outdated.add(transfer);
             } else if (transfer.isWaiting()) {
-                (transfer.index() <= head.message().snapshot().index() ? outdated : others).add(transfer);
+                (sameGroup && transfer.index() <= head.message().snapshot().index() ? outdated : others).add(transfer);
             }
         }
-        if (outdated.isEmpty() && !others.isEmpty() && bySender.size() >= config.maxIncomingSnapshots) {
+        if (outdated.isEmpty() && !others.isEmpty() && transfers.size() >= config.maxIncomingSnapshots) {
             outdated.add(others.get(0));
         }
         return outdated;
     }
 
     private synchronized void remove(IncomingSnapshot snapshot) {
-        bySender.remove(snapshot.sender(), snapshot);
+        transfers.remove(snapshot);
+        retryQueuedAfter(0);
+    }
+
+    /** Notes that a connection has broken off. If it had a place, a queued connection gets that unless its sender returns. */
+    synchronized void onCancel(SnapshotReceiver source) {
+        if (!queued.remove(source)) {
+            retryQueuedAfter(RESUME_GRACE_MILLIS);
+        }
+    }
+
+    private void retryQueuedAfter(long millis) {
+        if (!queued.isEmpty() && !closed) {
+            resources.scheduler().later(() -> resources.disk().execute(this::retryQueued), millis);
+        }
+    }
+
+    /** Those that find no place are queued again, in the same order. */
+    private void retryQueued() {
+        List<SnapshotReceiver> all;
+        synchronized (this) {
+            all = List.copyOf(queued);
+            queued.clear();
+        }
+        all.forEach(SnapshotReceiver::retry);
+    }
+
+    /** Drops the transfers of a group whose inbox was closed. Waits while one of them writes to the disk. */
+    public void drop(LocalGroup group) {
+        abortIf(transfer -> transfer.group.equals(group));
     }
 
     /** Drops all transfers and refuses new ones. */
     public void close() {
-        List<IncomingSnapshot> all;
         synchronized (this) {
             closed = true;
-            all = List.copyOf(bySender.values());
         }
-        all.forEach(transfer -> transfer.abort(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
+        abortIf(transfer -> true);
+    }
+
+    private void abortIf(Predicate<IncomingSnapshot> concerned) {
+        List<IncomingSnapshot> chosen;
+        synchronized (this) {
+            chosen = transfers.stream().filter(concerned).toList();
+        }
+        chosen.forEach(transfer -> transfer.abort(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
     }
 }

@@ -5,6 +5,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -24,6 +25,7 @@ public abstract class OutgoingSnapshot {
     protected final GrpcSettings config;
     protected final TransferResources resources;
     protected final Message.InstallSnapshot message;
+    final LocalGroup group;
     private final Supplier<@Nullable String> address;
     private volatile Consumer<Boolean> onEnd = failed -> {};
 
@@ -41,10 +43,12 @@ public abstract class OutgoingSnapshot {
     protected OutgoingSnapshot(
             GrpcSettings config,
             TransferResources resources,
+            LocalGroup group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address) {
         this.config = config;
         this.resources = resources;
+        this.group = group;
         // The data is read from the store, not from the message.
         this.message = new Message.InstallSnapshot(
                 message.from(),
@@ -101,7 +105,7 @@ public abstract class OutgoingSnapshot {
         try {
             SnapshotStore.Source open = source;
             if (open == null) {
-                open = config.snapshots.openToSend(
+                open = group.snapshots.openToSend(
                         config.group, message.snapshot().metadata().id(), message.to());
                 source = open;
             }
@@ -172,6 +176,11 @@ public abstract class OutgoingSnapshot {
     }
 
     final String peer() {
-        return Logs.node(message.to());
+        return group.nameOf(message.to());
+    }
+
+    /** The node that runs the receiver. */
+    final long node() {
+        return config.nodeOf(message.to());
     }
 }

@@ -2,33 +2,47 @@ package dev.coracle.transport.grpc.internal.snapshots;
 
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The outgoing transfers: at most one per peer. A limited number run at once, and the others are queued. */
+/**
+ * The outgoing transfers: at most one per group and peer. A limited number run at once, and the others are queued. The next
+ * is the oldest for a node to which the fewest are running, so that a slow host cannot keep all places.
+ */
 public final class OutgoingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    private final int maxRunning;
-    private final Inbox inbox;
-    private final Map<Long, OutgoingSnapshot> byPeer = new LinkedHashMap<>();
-    private final Deque<OutgoingSnapshot> waiting = new ArrayDeque<>();
-    private int running;
+    private record Key(LocalGroup group, long peer) {
+        Key(OutgoingSnapshot snapshot) {
+            this(snapshot.group, snapshot.message.to());
+        }
+    }
 
-    public OutgoingSnapshots(int maxRunning, Inbox inbox) {
+    private final int maxRunning;
+
+    // Invariant: each transfer in this map is either waiting or running.
+    private final Map<Key, OutgoingSnapshot> byPeer = new LinkedHashMap<>();
+    private final Deque<OutgoingSnapshot> waiting = new ArrayDeque<>();
+    private final List<OutgoingSnapshot> running = new ArrayList<>();
+
+    public OutgoingSnapshots(int maxRunning) {
         this.maxRunning = maxRunning;
-        this.inbox = inbox;
     }
 
     /** Starts or queues a transfer, or reports its failure if another one to the same peer is in progress. */
     public void send(OutgoingSnapshot snapshot) {
         Message.InstallSnapshot message = snapshot.message;
+        Inbox inbox = snapshot.group.inbox;
         snapshot.onEnd(failed -> {
             ended(snapshot);
             inbox.snapshotStatus(message.to(), failed);
@@ -36,9 +50,9 @@ public final class OutgoingSnapshots {
         OutgoingSnapshot other;
         boolean starts = false;
         synchronized (this) {
-            other = byPeer.putIfAbsent(message.to(), snapshot);
-            if (other == null && running < maxRunning) {
-                running++;
+            other = byPeer.putIfAbsent(new Key(snapshot), snapshot);
+            if (other == null && running.size() < maxRunning) {
+                running.add(snapshot);
                 starts = true;
             } else if (other == null) {
                 waiting.addLast(snapshot);
@@ -57,15 +71,17 @@ public final class OutgoingSnapshots {
     }
 
     private void ended(OutgoingSnapshot snapshot) {
-        OutgoingSnapshot next = null;
+        OutgoingSnapshot next;
         synchronized (this) {
-            byPeer.remove(snapshot.message.to(), snapshot);
+            byPeer.remove(new Key(snapshot), snapshot);
             if (waiting.remove(snapshot)) {
                 return;
             }
-            next = waiting.poll();
-            if (next == null) {
-                running--;
+            running.remove(snapshot);
+            next = nextWaiting();
+            if (next != null) {
+                waiting.remove(next);
+                running.add(next);
             }
         }
         if (next != null) {
@@ -73,23 +89,41 @@ public final class OutgoingSnapshots {
         }
     }
 
-    /** Cancels the transfer to a peer, if there is one. */
-    public void cancel(long peer, String reason) {
-        OutgoingSnapshot snapshot;
-        synchronized (this) {
-            snapshot = byPeer.get(peer);
+    private @Nullable OutgoingSnapshot nextWaiting() {
+        OutgoingSnapshot next = null;
+        long fewest = Long.MAX_VALUE;
+        for (OutgoingSnapshot candidate : waiting) {
+            long rivals = running.stream()
+                    .filter(other -> other.node() == candidate.node())
+                    .count();
+            if (rivals < fewest) {
+                fewest = rivals;
+                next = candidate;
+            }
         }
-        if (snapshot != null) {
-            snapshot.cancel(reason);
-        }
+        return next;
+    }
+
+    /** Cancels the transfers to a node. */
+    public void cancel(long node, String reason) {
+        cancelIf(snapshot -> snapshot.node() == node, reason);
+    }
+
+    /** Cancels the transfers of a group. */
+    public void cancel(LocalGroup group, String reason) {
+        cancelIf(snapshot -> snapshot.group.equals(group), reason);
     }
 
     /** Cancels all transfers. */
     public void cancelAll(String reason) {
-        List<OutgoingSnapshot> all;
+        cancelIf(snapshot -> true, reason);
+    }
+
+    private void cancelIf(Predicate<OutgoingSnapshot> concerned, String reason) {
+        List<OutgoingSnapshot> chosen;
         synchronized (this) {
-            all = List.copyOf(byPeer.values());
+            chosen = byPeer.values().stream().filter(concerned).toList();
         }
-        all.forEach(snapshot -> snapshot.cancel(reason));
+        chosen.forEach(snapshot -> snapshot.cancel(reason));
     }
 }

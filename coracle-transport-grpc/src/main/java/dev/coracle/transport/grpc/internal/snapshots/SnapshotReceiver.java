@@ -7,7 +7,8 @@ import dev.coracle.raft.MessageType;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.support.Watchdog;
@@ -23,6 +24,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +37,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
     private final GrpcSettings config;
-    private final Inbox inbox;
+    private final LocalGroups groups;
     private final TransferResources resources;
     private final PeerAdmission admission;
     private final IncomingSnapshots snapshots;
@@ -50,18 +52,19 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     private boolean headersSent;
 
-    // Written only by gRPC's callbacks, which run sequentially. Other threads only read it.
+    // Written by gRPC's callbacks, which run sequentially, or by a retry, during which no message is requested.
+    private volatile @Nullable SnapshotHead head;
     private volatile @Nullable IncomingSnapshot snapshot;
 
     public SnapshotReceiver(
             GrpcSettings config,
-            Inbox inbox,
+            LocalGroups groups,
             TransferResources resources,
             PeerAdmission admission,
             IncomingSnapshots snapshots,
             ServerCall<byte[], Payload> call) {
         this.config = config;
-        this.inbox = inbox;
+        this.groups = groups;
         this.resources = resources;
         this.admission = admission;
         this.snapshots = snapshots;
@@ -102,7 +105,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             return;
         }
         watchdog.progressed();
-        try {
+        guarded(() -> {
             IncomingSnapshot transfer = snapshot;
             if (transfer == null) {
                 open(new SnapshotHead.Format(config.messageCodec()).decode(frame));
@@ -112,6 +115,23 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
                     framed.recycle(frame);
                 }
             }
+        });
+    }
+
+    /** Asks again for a place, after the connection was queued. */
+    void retry() {
+        if (!ended) {
+            guarded(() -> attach(Objects.requireNonNull(head)));
+        }
+    }
+
+    private interface Step {
+        void run() throws CodecException, StatusException, StorageException, IOException;
+    }
+
+    private void guarded(Step step) {
+        try {
+            step.run();
         } catch (CodecException e) {
             fail(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
         } catch (StatusException e) {
@@ -121,15 +141,25 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
         } catch (StorageException e) {
             abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e.getMessage()));
-            config.listener.storageFailed(e);
+            storageFailed(e);
         } catch (RuntimeException e) {
             abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
-            config.listener.storageFailed(new StorageException("a snapshot from a peer could not be stored", e));
+            storageFailed(new StorageException("a snapshot from a peer could not be stored", e));
+        }
+    }
+
+    /** The listener stops the whole process. The files of an attached group must cost no more than its transfer. */
+    private void storageFailed(StorageException failure) {
+        SnapshotHead opened = head;
+        if (opened == null || opened.group() == LocalGroup.ROOT) {
+            config.listener.storageFailed(failure);
+        } else {
+            LOG.error("a snapshot of group {} could not be stored", Long.toUnsignedString(opened.group()), failure);
         }
     }
 
     private void open(SnapshotHead newHead) throws StorageException, StatusException {
-        if (!inbox.isStarted()) {
+        if (!groups.root.inbox.isStarted()) {
             fail(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
             return;
         }
@@ -143,10 +173,20 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             fail(fault);
             return;
         }
-        IncomingSnapshots.Attachment begin = snapshots.begin(newHead, this);
+        head = newHead;
+        attach(newHead);
+    }
+
+    private void attach(SnapshotHead opened) throws StorageException, StatusException {
+        LocalGroup group = opened.group() == LocalGroup.ROOT ? groups.root : groups.running(opened.group());
+        if (group == null || group.member != opened.message().to()) {
+            fail(Status.NOT_FOUND.withDescription(
+                    "member " + Long.toUnsignedString(opened.message().to()) + " of group "
+                            + Long.toUnsignedString(opened.group()) + " does not run here"));
+            return;
+        }
+        IncomingSnapshots.Attachment begin = snapshots.begin(group, opened, this);
         if (begin == null) {
-            fail(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "more than " + config.maxIncomingSnapshots + " snapshots are arriving"));
             return;
         }
         snapshot = begin.snapshot();
@@ -154,12 +194,17 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         // An older sender is silent while it reads all that is held here.
         watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
-        call.request(1);
+        if (ended) {
+            // The call may have ended during a retry, before there was anything to release.
+            release(false);
+        } else {
+            call.request(1);
+        }
     }
 
     private @Nullable Status validate(SnapshotHead newHead) {
         Message message = newHead.message();
-        Status fault = inbox.fault(message, newHead.handshake().node());
+        Status fault = groups.fault(message, newHead.handshake().node());
         if (fault != null) {
             return fault;
         }
@@ -223,11 +268,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             ended = true;
             IncomingSnapshot transfer = snapshot;
             if (transfer != null) {
-                LOG.warn(
-                        "snapshot {} from {}: {}",
-                        transfer.index(),
-                        Logs.node(transfer.sender()),
-                        status.getDescription());
+                LOG.warn("snapshot {} from {}: {}", transfer.index(), transfer.senderName(), status.getDescription());
             }
             call.close(status, new Metadata());
         }
@@ -249,6 +290,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     @Override
     public void onCancel() {
         release(false);
+        snapshots.onCancel(this);
     }
 
     private void release(boolean replySent) {

@@ -7,6 +7,7 @@ import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.local.LocalIdentity;
 import dev.coracle.transport.grpc.internal.support.Backoff;
 import dev.coracle.transport.grpc.internal.support.Logs;
@@ -72,10 +73,11 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             TransferResources resources,
             Dialer dialer,
             LocalIdentity identity,
+            LocalGroup group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address,
             Supplier<@Nullable SocketAddress> framed) {
-        super(config, resources, message, address);
+        super(config, resources, group, message, address);
         this.dialer = dialer;
         this.identity = identity;
         this.framed = framed;
@@ -94,7 +96,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         call.request(2);
         call.sendMessage(Payload.of(
                 new SnapshotHead.Format(config.messageCodec()),
-                new SnapshotHead(identity.handshakeWith(message.to()), message, from.size())));
+                new SnapshotHead(identity.handshakeWith(node()), message, from.size(), group.id)));
         // Only now may other threads cancel the call: gRPC's calls are not thread-safe while they start.
         current = attempt;
         String reason = cancelReason();
@@ -270,7 +272,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                 verdict = reply.handshake().verdict();
                 if (verdict.isAccepted()) {
                     verdict = config.admission.admitReceiver(
-                            message.to(), reply.handshake().incarnation());
+                            node(), reply.handshake().incarnation());
                 }
                 if (verdict.isAccepted()) {
                     onAccepted(reply.heldBytes(), target);

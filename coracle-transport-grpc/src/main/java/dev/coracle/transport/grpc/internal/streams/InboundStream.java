@@ -2,6 +2,7 @@ package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.Burst;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import dev.coracle.transport.grpc.Handshake;
@@ -9,10 +10,13 @@ import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.Batches;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.Payload;
@@ -33,6 +37,8 @@ import org.slf4j.LoggerFactory;
  * Receives one peer's stream of message batches, one frame at a time. While the node's queue is full, the rest of the
  * batch is retried on a timer and no further frame is requested, so flow control slows the sender down. No thread
  * blocks, and no accepted message is dropped.
+ *
+ * <p>Between hosts a pause would stop all groups, so what a group's node does not take at once is dropped.
  */
 public final class InboundStream {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -42,12 +48,14 @@ public final class InboundStream {
     private static final int MAX_RETRY_MILLIS = 16;
 
     private final GrpcSettings config;
+    private final LocalGroups groups;
     private final Inbox inbox;
     private final Scheduler scheduler;
     private final PeerAdmission admission;
     private final boolean acceptsFrames;
     private final InboundStreams streams;
     private final Codec<Batch> batchCodec;
+    private final Batches hostCodec;
     private final ServerCall<byte[], Payload> call;
     private final SynchronizationContext serial;
 
@@ -63,20 +71,22 @@ public final class InboundStream {
 
     public InboundStream(
             GrpcSettings config,
-            Inbox inbox,
+            LocalGroups groups,
             Scheduler scheduler,
             PeerAdmission admission,
             boolean acceptsFrames,
             InboundStreams streams,
             ServerCall<byte[], Payload> call) {
         this.config = config;
-        this.inbox = inbox;
+        this.groups = groups;
+        this.inbox = groups.root.inbox;
         this.scheduler = scheduler;
         this.admission = admission;
         this.acceptsFrames = acceptsFrames;
         this.streams = streams;
         this.call = call;
         batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
+        hostCodec = new Batches(config.messageCodec(), config.maxFrameMessages);
         serial = SerialContexts.create(
                 config,
                 "a peer's stream",
@@ -126,11 +136,21 @@ public final class InboundStream {
             if (handshake == null) {
                 onHandshake(HandshakeCodec.INSTANCE.decode(frame));
             } else {
-                onBatch(batchCodec.decode(frame), handshake.node());
+                decode(ByteBuffer.wrap(frame), handshake.node()).run();
             }
         } catch (CodecException e) {
             end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
         }
+    }
+
+    /** Decodes a frame on any thread, and returns the task that delivers it in the serial context. */
+    private Runnable decode(ByteBuffer frame, long sender) throws CodecException {
+        if (config.host) {
+            List<Batch> batches = hostCodec.decode(frame);
+            return () -> onBatches(batches, sender);
+        }
+        Batch batch = batchCodec.decode(frame);
+        return () -> onBatch(batch, sender);
     }
 
     private void onHandshake(Handshake received) {
@@ -176,21 +196,77 @@ public final class InboundStream {
             return;
         }
         List<Message> messages = withoutQuestionsOfOthers(batch.messages(), sender);
-        for (Message message : messages) {
-            Status fault = inbox.fault(message, sender);
-            if (fault == null && message.type() == MessageType.INSTALL_SNAPSHOT) {
-                fault = Status.INVALID_ARGUMENT.withDescription(
+        Status fault = faultOf(messages, sender);
+        if (fault != null) {
+            end(fault);
+            return;
+        }
+        batch.notes().forEach(note -> inbox.offerNote(sender, note));
+        pending = messages;
+        position = 0;
+        deliver();
+    }
+
+    private @Nullable Status faultOf(List<Message> messages, long sender) {
+        for (int i = 0; i < messages.size(); i++) {
+            Message message = messages.get(i);
+            Status fault = groups.fault(message, sender);
+            if (fault != null) {
+                return fault;
+            }
+            if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+                return Status.INVALID_ARGUMENT.withDescription(
                         "Message.type: " + message.type().etcdName() + " is only allowed in a snapshot transfer");
+            }
+        }
+        return null;
+    }
+
+    private void onBatches(List<Batch> batches, long sender) {
+        if (closed) {
+            return;
+        }
+        for (Batch batch : batches) {
+            Status fault = faultOf(batch.messages(), sender);
+            if (!batch.notes().isEmpty() && config.nodeOf(batch.noteSender()) != sender) {
+                fault = Status.INVALID_ARGUMENT.withDescription(
+                        "Batch.note_sender: " + Long.toUnsignedString(batch.noteSender()) + " is not the sender "
+                                + Long.toUnsignedString(sender));
             }
             if (fault != null) {
                 end(fault);
                 return;
             }
         }
-        batch.notes().forEach(note -> inbox.offerNote(sender, note));
-        pending = messages;
-        position = 0;
-        deliver();
+        // The nodes' loops then run as one round, whose replies leave as one frame.
+        Burst.run(batches.size(), () -> batches.forEach(this::offerOrDrop));
+        call.request(1);
+    }
+
+    private void offerOrDrop(Batch batch) {
+        LocalGroup group = groups.running(batch.group());
+        if (group == null) {
+            return;
+        }
+        if (batch.noteReceiver() == group.member) {
+            batch.notes().forEach(note -> group.inbox.offerNote(batch.noteSender(), note));
+        }
+        List<Message> messages = onlyFor(group.member, batch.messages());
+        if (!messages.isEmpty()) {
+            group.inbox.offer(messages);
+        }
+    }
+
+    /** Leaves out the messages for an earlier or a later member of the group on this host. */
+    private static List<Message> onlyFor(long member, List<Message> messages) {
+        for (int i = 0; i < messages.size(); i++) {
+            if (messages.get(i).to() != member) {
+                return messages.stream()
+                        .filter(message -> message.to() == member)
+                        .toList();
+            }
+        }
+        return messages;
     }
 
     /** An older follower passes on the {@code ReadIndex} of another node, which repeats it once it knows the leader. */
@@ -263,8 +339,7 @@ public final class InboundStream {
                 return false;
             }
             try {
-                Batch batch = batchCodec.decode(frame);
-                serial.execute(() -> onBatch(batch, admitted.node()));
+                serial.execute(decode(frame, admitted.node()));
                 return true;
             } catch (CodecException e) {
                 // onFrame reports it.

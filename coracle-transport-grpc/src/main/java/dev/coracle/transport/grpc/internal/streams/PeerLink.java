@@ -1,10 +1,9 @@
 package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.codec.Codec;
-import dev.coracle.node.transport.Backlog;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
 import dev.coracle.transport.grpc.internal.support.Backoff;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
@@ -12,10 +11,7 @@ import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.SynchronizationContext;
 import java.net.SocketAddress;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Sends messages to one peer, through a bounded queue and a connection that is redialled whenever it is lost. Without a
  * connection messages are dropped, since Raft resends whatever still matters.
  *
- * <p>The node's loop thread collects messages and hands them over in {@link #flush}. Everything else runs in
+ * <p>A node's loop thread adds messages to the {@link SendQueue}, and hands them over in {@link #flush}. Everything else runs in
  * {@link #serial}, on whichever thread submits the task.
  */
 public abstract class PeerLink {
@@ -44,23 +40,16 @@ public abstract class PeerLink {
         UNEXPECTED
     }
 
-    /** A queued message or note, with its encoded size. */
-    protected record Queued(@Nullable Message message, byte @Nullable [] note, int sizeBytes) {}
-
     protected final GrpcSettings config;
-    final Inbox inbox;
+
     final Scheduler scheduler;
     protected final Codec<Message> messageCodec;
     final long peer;
     protected final SynchronizationContext serial;
-    protected final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    final SendQueue queue;
     final Backoff backoff;
 
     private final int maxMessageBytes;
-    private final Backlog backlog;
-
-    // Used by the node's loop thread only.
-    private List<Queued> outbox = new ArrayList<>();
 
     // Accessed only by tasks of the serial context.
     protected @Nullable String address;
@@ -78,13 +67,12 @@ public abstract class PeerLink {
     private final Set<String> loggedReasons = new HashSet<>();
 
     @SuppressWarnings("this-escape") // restart() runs only after a task has failed, and none is submitted here.
-    protected PeerLink(GrpcSettings config, Inbox inbox, Scheduler scheduler, long peer) {
+    protected PeerLink(GrpcSettings config, SendQueue queue, Scheduler scheduler, long peer) {
         this.config = config;
-        this.inbox = inbox;
+        this.queue = queue;
         this.scheduler = scheduler;
         this.peer = peer;
         messageCodec = config.messageCodec();
-        backlog = new Backlog(config.maxQueueMessages, config.maxQueueBytes);
         serial = SerialContexts.create(config, "the link to " + Logs.node(peer), this::restart);
         backoff = new Backoff(config::nextRandom);
         maxMessageBytes = config.maxFrameBytes - Batch.OVERHEAD_BYTES;
@@ -109,40 +97,38 @@ public abstract class PeerLink {
     protected abstract void finish();
 
     /** Adds a message to the next flush, and returns whether it is the first one. Called by the loop thread only. */
-    public final boolean send(Message message) {
+    public final boolean send(LocalGroup group, Message message) {
         int size = messageCodec.sizeOf(message);
         if (size > maxMessageBytes) {
             LOG.error(
                     "{}: a {} of {} bytes is more than the limit of {} and cannot be sent",
-                    Logs.node(peer),
+                    group.nameOf(message.to()),
                     message.type().etcdName(),
                     size,
                     maxMessageBytes);
-            drop();
+            queue.reject(group, message.to());
             return false;
         }
-        if (!backlog.reserve(size)) {
-            drop();
-            return false;
-        }
-        outbox.add(new Queued(message, null, size));
-        return outbox.size() == 1;
+        return queue.add(group, new SendQueue.Queued(message.to(), message, null, size));
     }
 
-    /** Like {@link #send(Message)} for a note, which is dropped silently if the queue is full. */
-    public final boolean send(byte[] note) {
-        if (!backlog.reserve(note.length)) {
-            return false;
-        }
-        outbox.add(new Queued(null, note, note.length));
-        return outbox.size() == 1;
+    /** Like {@link #send} for a note, which is dropped silently if the queue is full. */
+    public final boolean sendNote(LocalGroup group, long to, byte[] note) {
+        return queue.add(group, new SendQueue.Queued(to, null, note, note.length));
     }
 
-    /** Moves the collected messages to the send queue. Called by the loop thread only. */
+    /** Sends the collected messages. Called by the loop thread only. */
     public final void flush() {
-        List<Queued> batch = outbox;
-        outbox = new ArrayList<>();
-        serial.execute(() -> enqueue(batch));
+        Runnable handOver = queue.handOver();
+        serial.execute(() -> {
+            handOver.run();
+            sendQueued();
+        });
+    }
+
+    /** See {@link SendQueue#forget}. */
+    public final void forget(LocalGroup group) {
+        queue.forget(group);
     }
 
     public final void setAddress(String newAddress) {
@@ -167,7 +153,7 @@ public abstract class PeerLink {
                 finish();
                 closed = true;
                 cancelRetry();
-                dropQueue();
+                queue.clear();
             }
         });
     }
@@ -177,41 +163,15 @@ public abstract class PeerLink {
         lost("the link failed, see the log");
     }
 
-    protected final void release(Queued queued) {
-        backlog.release(queued.sizeBytes());
-    }
-
-    private void enqueue(List<Queued> batch) {
-        queue.addAll(batch);
+    private void sendQueued() {
         if (closed || !isConnected()) {
-            dropQueue();
+            queue.clear();
             return;
         }
         pump();
         if (queue.isEmpty()) {
-            caughtUp();
+            queue.caughtUp();
         }
-    }
-
-    /** Ends a period of dropped messages, so that the next drop is reported again. */
-    protected final void caughtUp() {
-        backlog.caughtUp();
-    }
-
-    final void drop() {
-        if (backlog.drop()) {
-            inbox.unreachable(peer);
-        }
-    }
-
-    final void dropQueue() {
-        if (queue.isEmpty()) {
-            return;
-        }
-        for (Queued queued = queue.poll(); queued != null; queued = queue.poll()) {
-            release(queued);
-        }
-        drop();
     }
 
     /** Reports a lost connection or a failed attempt, drops the queue and schedules a retry. */
@@ -232,8 +192,8 @@ public abstract class PeerLink {
     /** Drops the queue and schedules the next attempt. */
     final void scheduleRetry() {
         loggedConnected = false;
-        dropQueue();
-        drop();
+        queue.clear();
+        queue.reportUnreachable();
         cancelRetry();
         nextAttempt = serial.schedule(this::retryNow, retryDelayMillis(), TimeUnit.MILLISECONDS, scheduler);
     }

@@ -1,22 +1,19 @@
 package dev.coracle.transport.grpc.internal.streams;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
 import dev.coracle.transport.grpc.internal.local.LocalIdentity;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.support.ReadyThresholds;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.support.Watchdog;
-import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
@@ -33,8 +30,6 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,7 +57,7 @@ public final class StreamLink extends PeerLink {
 
     private final Dialer dialer;
     private final LocalIdentity identity;
-    private final Codec<Batch> batchCodec;
+
     private @Nullable Attempt current;
     private Verdict lastRefusal = Verdict.ACCEPTED;
 
@@ -85,16 +80,15 @@ public final class StreamLink extends PeerLink {
     /** @param source supplies the peer's IP address while the peer has a stream to this node */
     public StreamLink(
             GrpcSettings config,
-            Inbox inbox,
+            SendQueue queue,
             Scheduler scheduler,
             Dialer dialer,
             LocalIdentity identity,
             long peer,
             Supplier<@Nullable InetAddress> source) {
-        super(config, inbox, scheduler, peer);
+        super(config, queue, scheduler, peer);
         this.dialer = dialer;
         this.identity = identity;
-        batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
         this.source = source;
     }
 
@@ -186,7 +180,7 @@ public final class StreamLink extends PeerLink {
             return;
         }
         while (!queue.isEmpty() && attempt.call.isReady()) {
-            attempt.call.sendMessage(nextFrame());
+            attempt.call.sendMessage(queue.nextFrame());
         }
     }
 
@@ -198,31 +192,6 @@ public final class StreamLink extends PeerLink {
         } else {
             beginFrames(attempt.target, dialer.channel(attempt.target), attempt.framed, attempt.guess);
         }
-    }
-
-    private Payload nextFrame() {
-        List<Message> messages = new ArrayList<>(Math.min(queue.size(), config.maxFrameMessages));
-        List<byte[]> notes = new ArrayList<>();
-        int size = Batch.OVERHEAD_BYTES;
-        for (Queued next = queue.peek();
-                next != null
-                        && messages.size() + notes.size() < config.maxFrameMessages
-                        && (messages.isEmpty() || size + frameBytes(next) <= config.maxFrameBytes);
-                next = queue.peek()) {
-            size += frameBytes(next);
-            if (next.message() != null) {
-                messages.add(next.message());
-            }
-            if (next.note() != null) {
-                notes.add(next.note());
-            }
-            release(queue.remove());
-        }
-        return Payload.of(batchCodec, new Batch(config.group, messages, notes));
-    }
-
-    private static int frameBytes(Queued queued) {
-        return queued.sizeBytes() + Batch.MESSAGE_OVERHEAD_BYTES;
     }
 
     private void onReply(Attempt attempt, byte[] bytes) {
@@ -243,7 +212,7 @@ public final class StreamLink extends PeerLink {
             onKeepalive(attempt, reply);
             return;
         }
-        Verdict verdict = reply.verdict();
+        Verdict verdict = explained(reply.verdict());
         if (verdict.isAccepted()) {
             verdict = config.admission.admitReceiver(peer, reply.incarnation());
         }
@@ -267,6 +236,13 @@ public final class StreamLink extends PeerLink {
         }
     }
 
+    /** Older single members know no hosts, and refuse them only for their group's number. */
+    private Verdict explained(Verdict verdict) {
+        return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
+                ? Verdict.refused(RefusalCode.GROUP, PeerAdmission.otherSort(false))
+                : verdict;
+    }
+
     private boolean mayUseFrames(Attempt attempt) {
         return attempt.framed == null && !framesFailed && dialer.supportsFrames();
     }
@@ -281,7 +257,7 @@ public final class StreamLink extends PeerLink {
         lastRefusal = Verdict.ACCEPTED;
         markConnected();
         config.listener.connected(peer, incarnation);
-        caughtUp();
+        queue.caughtUp();
         attempt.call.request(1);
         pump();
     }
@@ -345,7 +321,7 @@ public final class StreamLink extends PeerLink {
             // A timeout of the connection counts too, which is harmless for a hint.
             if (wasAccepted && status.getCause() instanceof ConnectException) {
                 wasAccepted = false;
-                inbox.connectionRefused(peer);
+                queue.reportRefusedConnection();
             }
             lost(attempt, status.isOk() ? "the peer ended the stream" : Statuses.text(status));
         }
@@ -399,7 +375,7 @@ public final class StreamLink extends PeerLink {
             serial.execute(() -> {
                 pump();
                 if (accepted && queue.isEmpty()) {
-                    caughtUp();
+                    queue.caughtUp();
                 }
             });
         }

@@ -11,11 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The Raft messages of one frame.
+ * The Raft messages of one group in one frame.
  *
  * @param notes auxiliary data that nodes exchange along with messages; versions without notes skip them
+ * @param noteSender between hosts, the member that sends the notes; otherwise 0, since the handshake names it
+ * @param noteReceiver likewise, the member for which the notes are meant
  */
-public record Batch(long group, List<Message> messages, List<byte[]> notes) {
+public record Batch(long group, List<Message> messages, List<byte[]> notes, long noteSender, long noteReceiver) {
+    /** A batch that does not name the parties of its notes. */
+    public Batch(long group, List<Message> messages, List<byte[]> notes) {
+        this(group, messages, notes, 0, 0);
+    }
+
     /** An upper bound for the size of a batch without its messages, and of a message without its single entry. */
     public static final int OVERHEAD_BYTES = 1024;
 
@@ -42,11 +49,15 @@ public record Batch(long group, List<Message> messages, List<byte[]> notes) {
             for (byte[] note : batch.notes) {
                 out.bytes(3, note);
             }
+            out.uint64(4, batch.noteSender);
+            out.uint64(5, batch.noteReceiver);
         }
 
         @Override
         protected Batch read(ProtobufReader in) throws CodecException {
             long group = 0;
+            long noteSender = 0;
+            long noteReceiver = 0;
             List<Message> messages = new ArrayList<>();
             List<byte[]> notes = new ArrayList<>();
             for (int number = in.next(); number != 0; number = in.next()) {
@@ -64,10 +75,12 @@ public record Batch(long group, List<Message> messages, List<byte[]> notes) {
                         }
                         notes.add(in.bytes("Batch.notes"));
                     }
+                    case 4 -> noteSender = in.uint64("Batch.note_sender");
+                    case 5 -> noteReceiver = in.uint64("Batch.note_receiver");
                     default -> in.skip();
                 }
             }
-            return new Batch(group, messages, notes);
+            return new Batch(group, messages, notes, noteSender, noteReceiver);
         }
     }
 }

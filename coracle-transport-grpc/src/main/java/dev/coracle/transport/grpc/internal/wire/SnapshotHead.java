@@ -10,8 +10,17 @@ import dev.coracle.transport.grpc.Handshake;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The first message of a snapshot transfer: the sender's handshake, the Raft message and the size of the data. */
-public record SnapshotHead(Handshake handshake, Message message, long sizeBytes) {
+/**
+ * The first message of a snapshot transfer: the sender's handshake, the Raft message and the size of the data.
+ *
+ * @param group between hosts, the snapshot's group; otherwise 0, since the handshake names it
+ */
+public record SnapshotHead(Handshake handshake, Message message, long sizeBytes, long group) {
+    /** The head of a single member's snapshot. */
+    public SnapshotHead(Handshake handshake, Message message, long sizeBytes) {
+        this(handshake, message, sizeBytes, 0);
+    }
+
     /** The codec for heads in one dialect. */
     public static final class Format extends Codec<SnapshotHead> {
         private final Codec<Message> codec;
@@ -26,6 +35,7 @@ public record SnapshotHead(Handshake handshake, Message message, long sizeBytes)
             out.message(1, HandshakeCodec.INSTANCE, head.handshake);
             out.message(2, codec, head.message);
             out.uint64(3, head.sizeBytes);
+            out.uint64(4, head.group);
         }
 
         @Override
@@ -33,11 +43,13 @@ public record SnapshotHead(Handshake handshake, Message message, long sizeBytes)
             @Nullable Handshake handshake = null;
             @Nullable Message message = null;
             long sizeBytes = 0;
+            long group = 0;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
                     case 1 -> handshake = in.message(HandshakeCodec.INSTANCE, "SnapshotHead.handshake");
                     case 2 -> message = in.message(codec, "SnapshotHead.message");
                     case 3 -> sizeBytes = in.counter("SnapshotHead.size_bytes");
+                    case 4 -> group = in.uint64("SnapshotHead.group");
                     default -> in.skip();
                 }
             }
@@ -47,7 +59,7 @@ public record SnapshotHead(Handshake handshake, Message message, long sizeBytes)
             if (message == null) {
                 throw in.malformed("SnapshotHead.message", "the field is required");
             }
-            return new SnapshotHead(handshake, message, sizeBytes);
+            return new SnapshotHead(handshake, message, sizeBytes, group);
         }
     }
 }

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.transport.grpc.Admission;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalGroups;
 import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
@@ -76,11 +77,14 @@ class IncomingCallStreamTest {
     @Test
     void requestsWaitForACallerThatDoesNotReadItsAnswers() {
         Asked connection = new Asked();
+        GrpcSettings config = new GrpcSettings();
+        config.clusterId = 1;
+        config.callHandler = (from, kind, request, reply) -> reply.answer(request);
         IncomingCallStream calls = new IncomingCallStream(
                 threads.timer,
                 threads,
                 new RequestDispatcher(10, 100, 100, true, RequestBudget.PROCESS),
-                new CallService(1, new Admission() {}, (from, kind, request, reply) -> reply.answer(request)),
+                new CallService(config, new LocalGroups(config)),
                 1 << 20,
                 connection);
         calls.onMessage(frame(1 << 20));

@@ -1,0 +1,46 @@
+package dev.coracle.transport.grpc.internal.local;
+
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.internal.port.RequestShare;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import org.jspecify.annotations.Nullable;
+
+/** The local member of one group, as the transport sees it. A group that is attached again gets a new instance. */
+public final class LocalGroup {
+    /** The id of a host's root group, and of a single member's only group. */
+    public static final long ROOT = 0;
+
+    /** The group's id among hosts. Its node and its snapshot store know it as {@link GrpcSettings#group} instead. */
+    public final long id;
+
+    public final long member;
+    public final long clusterId;
+    public final Inbox inbox;
+    public final SnapshotStore snapshots;
+    public final CallHandler callHandler;
+
+    /** Its share of the requests that arrive; null if it is the transport's only group. */
+    public final @Nullable RequestShare requests;
+
+    LocalGroup(
+            GrpcSettings config,
+            long id,
+            long member,
+            long clusterId,
+            SnapshotStore snapshots,
+            CallHandler callHandler) {
+        this.id = id;
+        this.member = member;
+        this.clusterId = clusterId;
+        this.snapshots = snapshots;
+        this.callHandler = callHandler;
+        inbox = new Inbox(config.group);
+        requests = config.host ? new RequestShare() : null;
+    }
+
+    /** Names another member of this group in a log line or an error text. */
+    public String nameOf(long peer) {
+        return id == ROOT ? Logs.node(peer) : Logs.node(peer) + " of group " + Long.toUnsignedString(id);
+    }
+}

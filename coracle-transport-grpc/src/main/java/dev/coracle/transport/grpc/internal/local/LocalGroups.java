@@ -1,0 +1,96 @@
+package dev.coracle.transport.grpc.internal.local;
+
+import static dev.coracle.node.transport.Checks.require;
+
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.CallHandler;
+import io.grpc.Status;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The groups that a transport carries: the root group, and on a host those that are attached. Thread-safe. */
+public final class LocalGroups {
+    /** Its inbox is started and closed with the transport. */
+    public final LocalGroup root;
+
+    private final GrpcSettings config;
+
+    // Both maps hold the same groups. They are changed under the lock, and read without it.
+    private final Map<Long, LocalGroup> byId = new ConcurrentHashMap<>();
+    private final Map<Long, LocalGroup> byClusterId = new ConcurrentHashMap<>();
+
+    public LocalGroups(GrpcSettings config) {
+        this.config = config;
+        root = new LocalGroup(
+                config, LocalGroup.ROOT, config.id, config.clusterId, config.snapshots, config.callHandler);
+        add(root);
+    }
+
+    /**
+     * Adds a group. After {@link #close}, it is closed from the start.
+     *
+     * @throws IllegalArgumentException if an id is in use, or the member belongs to another host
+     */
+    public synchronized LocalGroup attach(
+            long id, long member, long clusterId, SnapshotStore snapshots, CallHandler callHandler) {
+        require(!byId.containsKey(id), "group", id, "is attached already");
+        require(
+                config.nodeOf(member) == config.id,
+                "memberId",
+                member,
+                "must have this host's id " + config.id + " as its lower half");
+        require(clusterId != 0, "clusterId", clusterId, "must not be 0, which means unknown");
+        require(!byClusterId.containsKey(clusterId), "clusterId", clusterId, "belongs to another group");
+        LocalGroup group = new LocalGroup(config, id, member, clusterId, snapshots, callHandler);
+        if (root.inbox.isClosed()) {
+            group.inbox.close();
+        }
+        add(group);
+        return group;
+    }
+
+    private void add(LocalGroup group) {
+        byId.put(group.id, group);
+        byClusterId.put(group.clusterId, group);
+    }
+
+    public synchronized void detach(LocalGroup group) {
+        byId.remove(group.id, group);
+        byClusterId.remove(group.clusterId, group);
+    }
+
+    /** The group with this id if its node takes messages, and otherwise null. */
+    public @Nullable LocalGroup running(long id) {
+        LocalGroup group = byId.get(id);
+        return group != null && group.inbox.isStarted() && !group.inbox.isClosed() ? group : null;
+    }
+
+    /** The group for which a request is meant, or null if it is unknown. A request without a cluster id is the root group's. */
+    public @Nullable LocalGroup ofCluster(long clusterId) {
+        return clusterId == 0 || clusterId == root.clusterId ? root : byClusterId.get(clusterId);
+    }
+
+    /** Returns why a message received from the node {@code sender} is invalid, or null if it is valid. */
+    public @Nullable Status fault(Message message, long sender) {
+        if (message.type().isLocal()) {
+            return Status.INVALID_ARGUMENT.withDescription(
+                    "Message.type: " + message.type().etcdName() + " is a local message and must not be sent");
+        }
+        if (config.nodeOf(message.from()) != sender) {
+            return Status.INVALID_ARGUMENT.withDescription("Message.from: " + Long.toUnsignedString(message.from())
+                    + " is not the sender " + Long.toUnsignedString(sender));
+        }
+        if (config.nodeOf(message.to()) != config.id) {
+            return Status.INVALID_ARGUMENT.withDescription("Message.to: " + Long.toUnsignedString(message.to())
+                    + " is not this node, " + Long.toUnsignedString(config.id));
+        }
+        return null;
+    }
+
+    /** Closes the inboxes of all groups. */
+    public synchronized void close() {
+        byId.values().forEach(group -> group.inbox.close());
+    }
+}

@@ -1,0 +1,268 @@
+package dev.coracle.transport.grpc.internal.streams;
+
+import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.Batches;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A host's queue for another host, with a lane for each group. A lane takes no more once it holds a quarter of the link's
+ * limits, or once the link is full. A nearly empty lane is exempt from both and goes first, so that flooded groups neither
+ * displace nor delay the heartbeats of the others. The longer lanes take turns.
+ *
+ * <p>Thread-safe. Nodes are called without the lock, since they may work on the calling thread.
+ */
+public final class GroupQueues implements SendQueue {
+    /** A lane up to this size is nearly empty. */
+    private static final int SMALL_LANE_BYTES = 4 << 10;
+
+    /** A lane's turn ends with the item that reaches this size. */
+    private static final int TURN_BYTES = 64 << 10;
+
+    /** A frame ends with the turn that reaches this size, since what follows it cannot overtake it. */
+    private static final int FRAME_BYTES = 256 << 10;
+
+    private static final int LANES_PER_LIMIT = 4;
+
+    /** The items of one group. Guarded by the lock of the queues. */
+    private static final class Lane {
+        final LocalGroup group;
+        final ArrayDeque<Queued> items = new ArrayDeque<>(2);
+        long bytes;
+
+        /** The group's member on the other host: the receiver of its latest item. */
+        long peer;
+
+        /** The member that was reported as unreachable, until the lane has sent all its items again; otherwise 0. */
+        long reported;
+
+        Lane(LocalGroup group) {
+            this.group = group;
+        }
+    }
+
+    private record Report(Inbox inbox, long peer) {}
+
+    private final GrpcSettings config;
+    private final Batches codec;
+    private final Map<LocalGroup, Lane> lanes = new HashMap<>();
+
+    // Invariant: a lane with items is in exactly one of these, and an empty lane in neither.
+    private final ArrayDeque<Lane> fresh = new ArrayDeque<>();
+    private final ArrayDeque<Lane> takingTurns = new ArrayDeque<>();
+
+    // The sums over all lanes.
+    private long bytes;
+    private int items;
+
+    private boolean addedSinceHandOver;
+
+    public GroupQueues(GrpcSettings config) {
+        this.config = config;
+        codec = new Batches(config.messageCodec(), config.maxFrameMessages);
+    }
+
+    @Override
+    public boolean add(LocalGroup group, Queued item) {
+        synchronized (this) {
+            Lane lane = laneOf(group, item.to());
+            if (lane != null && hasRoom(lane, item)) {
+                if (lane.items.isEmpty()) {
+                    fresh.add(lane);
+                }
+                lane.items.add(item);
+                lane.bytes += item.frameBytes();
+                bytes += item.frameBytes();
+                items++;
+                boolean first = !addedSinceHandOver;
+                addedSinceHandOver = true;
+                return first;
+            }
+        }
+        if (item.message() != null) {
+            reject(group, item.to());
+        }
+        return false;
+    }
+
+    /** Returns null for a closed group, whose lane nobody would {@link #forget}. */
+    private @Nullable Lane laneOf(LocalGroup group, long peer) {
+        if (group.inbox.isClosed()) {
+            return null;
+        }
+        Lane lane = lanes.computeIfAbsent(group, Lane::new);
+        lane.peer = peer;
+        return lane;
+    }
+
+    /** Only what is queued already counts against the limits, so that a message of any size can be sent. */
+    private boolean hasRoom(Lane lane, Queued item) {
+        return lane.bytes + item.frameBytes() <= SMALL_LANE_BYTES
+                || (bytes < config.maxQueueBytes
+                        && items < config.maxQueueMessages
+                        && lane.bytes * LANES_PER_LIMIT < config.maxQueueBytes
+                        && (long) lane.items.size() * LANES_PER_LIMIT < config.maxQueueMessages);
+    }
+
+    @Override
+    public void reject(LocalGroup group, long to) {
+        synchronized (this) {
+            Lane lane = laneOf(group, to);
+            if (lane == null || !maybeMarkReported(lane, to)) {
+                return;
+            }
+        }
+        group.inbox.unreachable(to);
+    }
+
+    private static boolean maybeMarkReported(Lane lane, long peer) {
+        boolean isNew = lane.reported != peer;
+        lane.reported = peer;
+        return isNew;
+    }
+
+    @Override
+    public synchronized Runnable handOver() {
+        addedSinceHandOver = false;
+        return () -> {};
+    }
+
+    @Override
+    public synchronized boolean isEmpty() {
+        return items == 0;
+    }
+
+    @Override
+    public Payload nextFrame() {
+        Frame frame = new Frame();
+        synchronized (this) {
+            while (frame.hasRoom() && !fresh.isEmpty()) {
+                Lane lane = fresh.remove();
+                if (lane.bytes <= SMALL_LANE_BYTES) {
+                    takeTurn(lane, frame);
+                } else {
+                    takingTurns.add(lane);
+                }
+            }
+            while (frame.hasRoom() && !takingTurns.isEmpty()) {
+                takeTurn(takingTurns.remove(), frame);
+            }
+        }
+        return Payload.of(codec, frame.batches);
+    }
+
+    private void takeTurn(Lane lane, Frame frame) {
+        List<Message> messages = new ArrayList<>(Math.min(lane.items.size(), config.maxFrameMessages));
+        long end = lane.bytes - TURN_BYTES;
+        while (!lane.items.isEmpty() && lane.bytes > end && frame.maybeCount(lane.items.element())) {
+            Queued item = remove(lane);
+            if (item.message() != null) {
+                messages.add(item.message());
+            }
+            if (item.note() != null) {
+                frame.batches.add(
+                        new Batch(lane.group.id, List.of(), List.of(item.note()), lane.group.member, item.to()));
+            }
+        }
+        if (!messages.isEmpty()) {
+            frame.batches.add(new Batch(lane.group.id, messages, List.of()));
+        }
+        if (lane.items.isEmpty()) {
+            lane.reported = 0;
+        } else if (messages.isEmpty() && frame.full) {
+            // Its item needs an emptier frame, and might never get one at the end of the line.
+            takingTurns.addFirst(lane);
+        } else {
+            takingTurns.addLast(lane);
+        }
+    }
+
+    private Queued remove(Lane lane) {
+        Queued item = lane.items.remove();
+        lane.bytes -= item.frameBytes();
+        bytes -= item.frameBytes();
+        items--;
+        return item;
+    }
+
+    @Override
+    public void clear() {
+        List<Report> reports = new ArrayList<>();
+        synchronized (this) {
+            takingTurns.addAll(fresh);
+            fresh.clear();
+            for (Lane lane = takingTurns.poll(); lane != null; lane = takingTurns.poll()) {
+                while (!lane.items.isEmpty()) {
+                    long peer = remove(lane).to();
+                    if (maybeMarkReported(lane, peer)) {
+                        reports.add(new Report(lane.group.inbox, peer));
+                    }
+                }
+            }
+        }
+        reports.forEach(report -> report.inbox.unreachable(report.peer));
+    }
+
+    @Override
+    public void reportUnreachable() {
+        reportsFor(lane -> maybeMarkReported(lane, lane.peer)).forEach(report -> report.inbox.unreachable(report.peer));
+    }
+
+    @Override
+    public void reportRefusedConnection() {
+        reportsFor(lane -> true).forEach(report -> report.inbox.connectionRefused(report.peer));
+    }
+
+    private synchronized List<Report> reportsFor(Predicate<Lane> concerned) {
+        List<Report> reports = new ArrayList<>();
+        for (Lane lane : lanes.values()) {
+            if (concerned.test(lane)) {
+                reports.add(new Report(lane.group.inbox, lane.peer));
+            }
+        }
+        return reports;
+    }
+
+    @Override
+    public synchronized void forget(LocalGroup group) {
+        lanes.remove(group);
+    }
+
+    /** A frame that is being filled. */
+    private final class Frame {
+        final List<Batch> batches = new ArrayList<>();
+
+        /** An upper bound, as if each item had a batch of its own. */
+        long size;
+
+        int count;
+
+        /** Whether an item did not fit. */
+        boolean full;
+
+        boolean hasRoom() {
+            return !full && size < FRAME_BYTES;
+        }
+
+        /** Counts an item if it fits. The first always does, because the link queues no larger messages. */
+        boolean maybeCount(Queued item) {
+            long newSize = size + item.frameBytes() + Batches.BATCH_OVERHEAD_BYTES;
+            full = count > 0 && (count == config.maxFrameMessages || newSize > config.maxFrameBytes);
+            if (!full) {
+                size = newSize;
+                count++;
+            }
+            return !full;
+        }
+    }
+}

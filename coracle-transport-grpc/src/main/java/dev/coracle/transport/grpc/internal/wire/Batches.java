@@ -1,0 +1,53 @@
+package dev.coracle.transport.grpc.internal.wire;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.Presence;
+import dev.coracle.codec.ProtobufReader;
+import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.raft.Message;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The encoding of a frame between hosts: the batches of many groups. A group may have several, which keep their order. */
+public final class Batches extends Codec<List<Batch>> {
+    /** An upper bound for what a batch adds to the size of its messages and notes. */
+    public static final int BATCH_OVERHEAD_BYTES = 40;
+
+    private final Codec<Batch> codec;
+    private final int maxMessages;
+
+    /** @param maxMessages the most messages and notes in a frame; an empty batch counts as one */
+    public Batches(Codec<Message> messages, int maxMessages) {
+        super(Presence.IMPLICIT);
+        this.codec = new Batch.Format(messages, maxMessages);
+        this.maxMessages = maxMessages;
+    }
+
+    @Override
+    protected void write(List<Batch> batches, ProtobufWriter out) throws IOException {
+        for (int i = 0; i < batches.size(); i++) {
+            out.message(1, codec, batches.get(i));
+        }
+    }
+
+    @Override
+    protected List<Batch> read(ProtobufReader in) throws CodecException {
+        List<Batch> batches = new ArrayList<>();
+        long count = 0;
+        for (int number = in.next(); number != 0; number = in.next()) {
+            if (number != 1) {
+                in.skip();
+                continue;
+            }
+            Batch batch = in.message(codec, "Batches.batch");
+            count += Math.max(1, batch.messages().size() + batch.notes().size());
+            if (count > maxMessages) {
+                throw in.malformed("Batches.batch", "more than " + maxMessages + " messages in one frame");
+            }
+            batches.add(batch);
+        }
+        return batches;
+    }
+}
