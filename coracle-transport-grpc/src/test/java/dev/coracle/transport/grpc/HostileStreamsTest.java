@@ -21,6 +21,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
 import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.Batches;
 import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
@@ -87,7 +88,9 @@ class HostileStreamsTest {
         Mutations mutations = new Mutations("our own streams", SEED);
         mutate(mutations, HandshakeCodec.INSTANCE, handshake(2));
         mutate(mutations, BATCHES, batch());
+        mutate(mutations, new Batches(MESSAGES, 100), List.of(batch(), new Batch(7, List.of(), List.of(DATA), 2, 1)));
         mutate(mutations, HEADS, head());
+        mutate(mutations, HEADS, new SnapshotHead(handshake(2), install(2, 1), DATA.length, 7));
         mutate(mutations, SnapshotChunk.CODEC, SnapshotChunk.of(5, DATA));
         mutate(mutations, SnapshotChunk.CODEC, end());
         mutate(mutations, HandshakeReply.CODEC, new HandshakeReply(Verdict.refused(RefusalCode.CLUSTER, "no"), 7));

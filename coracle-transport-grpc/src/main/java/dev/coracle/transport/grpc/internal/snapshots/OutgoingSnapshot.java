@@ -39,6 +39,9 @@ public abstract class OutgoingSnapshot {
 
     private boolean ended;
 
+    /** Whether the transfer had to wait for its turn. */
+    volatile boolean wasQueued;
+
     /** @param address supplies the receiver's current address at each attempt */
     protected OutgoingSnapshot(
             GrpcSettings config,
@@ -118,7 +121,13 @@ public abstract class OutgoingSnapshot {
                 send(open, target);
             }
         } catch (StorageException e) {
-            endAfterPause("the snapshot could not be opened: " + e.getMessage());
+            String failure = "the snapshot could not be opened: " + e.getMessage();
+            if (config.host && wasQueued) {
+                // A newer one has probably replaced it. A pause would let those behind it in the queue go stale too.
+                end(failure);
+            } else {
+                endAfterPause(failure);
+            }
         } catch (RuntimeException e) {
             LOG.error("snapshot {} to {}: failed", index(), peer(), e);
             end("the transfer failed: " + e);

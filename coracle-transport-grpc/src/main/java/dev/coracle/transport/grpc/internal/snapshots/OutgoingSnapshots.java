@@ -55,6 +55,7 @@ public final class OutgoingSnapshots {
                 running.add(snapshot);
                 starts = true;
             } else if (other == null) {
+                snapshot.wasQueued = true;
                 waiting.addLast(snapshot);
             }
         }
