@@ -43,13 +43,21 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     private final Settings<C, R, S> settings;
 
     RaftBuilder(S machine, Codec<C> commands, Codec<R> results) {
-        settings = new Settings<>(
+        this(new Settings<>(
                 Objects.requireNonNull(machine, "machine"),
                 Objects.requireNonNull(commands, "commands"),
-                Objects.requireNonNull(results, "results"));
-        if (machine instanceof ValueStateMachine<?, ?, ?> values) {
-            settings.stateCodec = values.codec();
-        }
+                Objects.requireNonNull(results, "results")));
+        settings.stateCodec = stateCodecOf(machine);
+    }
+
+    /** The codec of a machine's snapshots; null unless the machine reveals it. */
+    static @Nullable Codec<?> stateCodecOf(StateMachine<?, ?> machine) {
+        return machine instanceof ValueStateMachine<?, ?, ?> values ? values.codec() : null;
+    }
+
+    /** Validates values and writes them into {@code settings}, also for the builders of hosts and group types. */
+    RaftBuilder(Settings<C, R, S> settings) {
+        this.settings = settings;
     }
 
     /**

@@ -8,6 +8,9 @@ public final class Kinds {
     public static final String STORE = "store";
     public static final String APPLICATION = "application";
 
+    /** The kind of the root group of hosts. Their other groups have the kinds of their types. */
+    public static final String HOST = "host";
+
     /** Precedes the name of an application. */
     public static final String NAMED = APPLICATION + ":";
 
@@ -32,6 +35,9 @@ public final class Kinds {
     public static String describe(String kind) {
         if (kind.equals(STORE)) {
             return "a store";
+        }
+        if (kind.equals(HOST)) {
+            return "a RaftHost with many groups";
         }
         if (kind.equals(APPLICATION)) {
             return "an application";

@@ -52,7 +52,8 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** raftify's message size limit, minus room for the fields around the entries. */
     private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
 
-    public final S machine;
+    /** Absent only in the settings of a group type, which serve as a template for {@link #forReplica}. */
+    public S machine;
 
     /** The target of commands: {@link #machine}, or an observer that wraps it. */
     public StateMachine<C, R> applied;
@@ -137,7 +138,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     public StorageObserver storageObserver = StorageObserver.NONE;
 
-    public final List<RaftListener> listeners = new ArrayList<>();
+    public List<RaftListener> listeners = new ArrayList<>();
     public boolean daemonThreads = true;
 
     /** Runs the callbacks of futures; null for the world's executor. */
@@ -157,10 +158,36 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public boolean certificateRoles;
 
     public Settings(S machine, Codec<C> commands, Codec<R> results) {
-        this.machine = machine;
-        this.applied = machine;
+        this(commands, results);
+        setMachine(machine);
+    }
+
+    /** The settings of a group type, which has no machine yet. */
+    @SuppressWarnings("NullAway") // The machine is set in each replica's copy.
+    public Settings(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
         this.results = results;
+    }
+
+    private void setMachine(S value) {
+        machine = value;
+        applied = value;
+    }
+
+    /** Combines these settings of a group type with a replica's machine and with what its host decides for all groups. */
+    public Settings<C, R, S> forReplica(S replicaMachine, Settings<?, ?, ?> host) {
+        Settings<C, R, S> replica = copy();
+        replica.setMachine(replicaMachine);
+        replica.listeners = new ArrayList<>();
+        replica.names = host.names;
+        replica.requestTimeout = host.requestTimeout;
+        replica.tickInterval = host.tickInterval;
+        replica.electionTicks = host.electionTicks;
+        replica.heartbeatTicks = host.heartbeatTicks;
+        replica.applicationVersion = host.applicationVersion;
+        replica.maxPendingBytes = host.maxPendingBytes;
+        replica.storageObserver = host.storageObserver;
+        return replica;
     }
 
     /** A setting's name in error messages. */

@@ -1,0 +1,47 @@
+package dev.coracle;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a host knows about one group and its own replica. Later versions may add components: use the accessors.
+ *
+ * @param name the group's name
+ * @param type the name of its {@link GroupType}
+ * @param clusterId the group's own cluster id; 0 until the group is created
+ * @param state the state of this host's replica
+ * @param leader the id of the host whose replica leads; 0 if none is known
+ * @param term the replica's term; 0 unless it runs
+ * @param commit the last index that the replica knows to be committed; 0 unless it runs
+ * @param applied the last index that the replica has applied; 0 unless it runs
+ * @param voters the ids of the hosts whose replicas vote, ascending; empty unless the replica runs
+ * @param toleratedFailures how many more voters may fail, as far as this host knows; negative if the majority is lost
+ * @param problem why the replica does not run, and what to do
+ */
+public record GroupStatus(
+        String name,
+        String type,
+        long clusterId,
+        State state,
+        long leader,
+        long term,
+        long commit,
+        long applied,
+        List<Long> voters,
+        int toleratedFailures,
+        Optional<String> problem) {
+    /** The state of a replica. */
+    public enum State {
+        /** It waits for its group to be created, for its host to be added, or for its turn to start. */
+        STARTING,
+        /** It takes part in its group. */
+        RUNNING,
+        /** It was closed, has failed, or its host does not declare the group. */
+        STOPPED
+    }
+
+    /** Copies the list. */
+    public GroupStatus {
+        voters = List.copyOf(voters);
+    }
+}

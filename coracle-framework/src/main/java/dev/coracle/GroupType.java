@@ -1,0 +1,159 @@
+package dev.coracle;
+
+import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TypeSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What groups of a {@link RaftHost} run: a state machine, its codecs, and the settings that belong to them. Immutable: each
+ * setting returns a new type.
+ *
+ * <pre>{@code
+ * static final GroupType<Long, Long, Counter> COUNTER =
+ *         GroupType.of("counter", group -> new Counter(), Codec.int64(), Codec.int64()).snapshotEntries(10_000);
+ * }</pre>
+ *
+ * <p>A group keeps the name of its type for good, and whether its machine is a {@link DiskStateMachine}.
+ *
+ * @param <C> the commands
+ * @param <R> the results
+ * @param <S> the state machine
+ */
+public final class GroupType<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final TypeSettings<C, R, S> type;
+
+    private GroupType(TypeSettings<C, R, S> type) {
+        this.type = type;
+    }
+
+    /**
+     * Creates a type with the default settings.
+     *
+     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores; the same on all hosts and clients
+     * @param machines gets a group's name and returns a new, empty machine; called for each start of a replica
+     */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(
+            String name, Function<String, ? extends S> machines, Codec<C> commands, Codec<R> results) {
+        return new GroupType<>(new TypeSettings<C, R, S>(
+                GroupNames.require("type", name),
+                Objects.requireNonNull(machines, "machines"),
+                new Settings<>(
+                        Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(results, "results")),
+                List.of(),
+                false));
+    }
+
+    /** The name that the hosts record for each group of this type. */
+    public String name() {
+        return type.name();
+    }
+
+    /** What the groups run, as {@link RaftBuilder#kind}. A group keeps the kind with which it was first declared. */
+    public GroupType<C, R, S> kind(ClusterKind value) {
+        return with(builder -> builder.kind(value));
+    }
+
+    /** Refuses commands before they enter the log, as {@link RaftBuilder#commandCheck}. */
+    public GroupType<C, R, S> commandCheck(Consumer<? super C> value) {
+        return with(builder -> builder.commandCheck(value));
+    }
+
+    /** Tells which {@link RaftHostBuilder#applicationVersion} a command needs, as {@link RaftBuilder#commandVersion}. */
+    public GroupType<C, R, S> commandVersion(ToIntFunction<? super C> value) {
+        return with(builder -> builder.commandVersion(value));
+    }
+
+    /** Tells which level of Coracle a command needs, as {@link RaftBuilder#commandLevel}. */
+    public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
+        return with(builder -> builder.commandLevel(value));
+    }
+
+    /** How large a command may be, as {@link RaftBuilder#maxEntryBytes}. */
+    public GroupType<C, R, S> maxEntryBytes(int value) {
+        return with(builder -> builder.maxEntryBytes(value));
+    }
+
+    /** After how many entries a snapshot is taken, as {@link RaftBuilder#snapshotEntries}. Default 5,000 on the heap. */
+    public GroupType<C, R, S> snapshotEntries(long value) {
+        return with(builder -> builder.snapshotEntries(value));
+    }
+
+    /** After how many bytes of entries a snapshot is taken, as {@link RaftBuilder#snapshotBytes}. */
+    public GroupType<C, R, S> snapshotBytes(long value) {
+        return with(builder -> builder.snapshotBytes(value));
+    }
+
+    /** How long after a snapshot the next one is taken, as {@link RaftBuilder#snapshotInterval}. */
+    public GroupType<C, R, S> snapshotInterval(Duration value) {
+        return with(builder -> builder.snapshotInterval(value));
+    }
+
+    /** How many entries before a snapshot are kept, as {@link RaftBuilder#catchUpEntries}. */
+    public GroupType<C, R, S> catchUpEntries(int value) {
+        return with(builder -> builder.catchUpEntries(value));
+    }
+
+    /** Names the codec of the snapshots, as {@link RaftBuilder#stateCodec}. */
+    public GroupType<C, R, S> stateCodec(Codec<?> value) {
+        return with(builder -> builder.stateCodec(value));
+    }
+
+    /** Allows a start after the types of {@link Codec#records} have changed, as {@link RaftBuilder#acceptCodecShape}. */
+    public GroupType<C, R, S> acceptCodecShape(String shapeId) {
+        return with(builder -> builder.acceptCodecShape(shapeId));
+    }
+
+    /** Prints commands in log lines of level debug, as {@link RaftBuilder#formatter}. */
+    public GroupType<C, R, S> formatter(EntryFormatter<C> value) {
+        return with(builder -> builder.formatter(value));
+    }
+
+    /** Prints the state in log lines of level debug, as {@link RaftBuilder#snapshotFormatter}. */
+    public GroupType<C, R, S> snapshotFormatter(Function<? super S, String> value) {
+        return with(builder -> builder.snapshotFormatter(value));
+    }
+
+    /**
+     * Adds a listener to each replica, as {@link RaftBuilder#listener}. May be called several times.
+     *
+     * @param listeners gets a group's name; called for each start of a replica
+     */
+    public GroupType<C, R, S> listener(Function<String, ? extends RaftListener> listeners) {
+        List<Function<String, ? extends RaftListener>> all = Stream.concat(
+                        type.listeners().stream(), Stream.of(Objects.requireNonNull(listeners, "listeners")))
+                .toList();
+        return new GroupType<>(new TypeSettings<>(name(), type.machines(), type.template(), all, type.ownApplier()));
+    }
+
+    /**
+     * Whether each replica applies its commands on a thread of its own, so that it never waits for the machines of other groups.
+     * For a few groups on which others depend, such as locks. By default the host's groups share a pool.
+     */
+    public GroupType<C, R, S> ownApplier(boolean value) {
+        return new GroupType<>(new TypeSettings<>(name(), type.machines(), type.template(), type.listeners(), value));
+    }
+
+    private GroupType<C, R, S> with(Consumer<RaftBuilder<C, R, S>> change) {
+        Settings<C, R, S> changed = type.template().copy();
+        change.accept(new RaftBuilder<>(changed));
+        return new GroupType<>(
+                new TypeSettings<>(name(), type.machines(), changed, type.listeners(), type.ownApplier()));
+    }
+
+    TypeSettings<C, R, S> settings() {
+        return type;
+    }
+
+    @Override
+    public String toString() {
+        return name();
+    }
+}

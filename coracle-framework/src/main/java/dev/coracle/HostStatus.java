@@ -1,0 +1,43 @@
+package dev.coracle;
+
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * What a host knows about itself and its groups. Later versions may add components: use the accessors.
+ *
+ * @param id the host's id
+ * @param hosts all hosts, ascending by id, with their roles in the cluster of hosts
+ * @param groups the declared and the recorded groups
+ */
+public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) {
+    /** Copies the lists. */
+    public HostStatus {
+        hosts = List.copyOf(hosts);
+        groups = List.copyOf(groups);
+    }
+
+    /** How many groups this host leads. */
+    public int leading() {
+        return count(group -> group.leader() == id);
+    }
+
+    /** How many replicas are starting, or run without a known leader. */
+    public int leaderless() {
+        return count(group -> group.state() != GroupStatus.State.STOPPED && group.leader() == 0);
+    }
+
+    /** How many replicas have stopped. */
+    public int stopped() {
+        return count(group -> group.state() == GroupStatus.State.STOPPED);
+    }
+
+    /** How many groups with a running replica would lose their majority with one more voter, or have lost it. */
+    public int toleratingNoFailure() {
+        return count(group -> group.state() == GroupStatus.State.RUNNING && group.toleratedFailures() <= 0);
+    }
+
+    private int count(Predicate<GroupStatus> condition) {
+        return (int) groups.stream().filter(condition).count();
+    }
+}
