@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
 import java.time.Duration;
@@ -37,7 +37,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     /**
      * Creates a type with the default settings.
      *
-     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores; the same on all hosts and clients
+     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit; the same on all hosts and clients
      * @param machines gets a group's name and returns a new, empty machine; called for each start of a replica
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.settings.Declarations;
+import dev.coracle.internal.host.Declarations;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
@@ -30,7 +30,7 @@ public final class RaftHostBuilder {
      * The new group serves once a majority of the hosts have declared it. A host that no longer declares a group keeps the
      * group's files, and reports its replica as stopped.
      *
-     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores
+     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
      * @throws IllegalArgumentException if the name is invalid or taken, or the host would have more than 256 groups
      */
     public RaftHostBuilder group(String name, GroupType<?, ?, ?> type) {

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.catalogue.GroupNames;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class Shards<C, R extends @Nullable Object> {
     Shards(String name, int count, Function<String, RaftClient<C, R>> clientOfGroup) {
         this.name = name;
         clients = IntStream.range(0, count)
-                .mapToObj(index -> clientOfGroup.apply(GroupNames.ofShard(name, index)))
+                .mapToObj(index -> clientOfGroup.apply(GroupNames.shard(name, index)))
                 .toList();
     }
 
@@ -72,6 +72,6 @@ public final class Shards<C, R extends @Nullable Object> {
      * @throws IndexOutOfBoundsException if there is no such shard
      */
     public String groupName(int index) {
-        return GroupNames.ofShard(name, Objects.checkIndex(index, clients.size()));
+        return GroupNames.shard(name, Objects.checkIndex(index, clients.size()));
     }
 }

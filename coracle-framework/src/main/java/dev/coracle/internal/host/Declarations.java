@@ -1,6 +1,8 @@
-package dev.coracle.internal.settings;
+package dev.coracle.internal.host;
 
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.settings.TypeSettings;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -8,9 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The groups that a host's application has declared, in its order. */
 public record Declarations(List<Declared> all) {
-    /** How many groups a cluster may have, beside the root group. */
-    public static final int MAX_GROUPS = 256;
-
     public static final Declarations NONE = new Declarations(List.of());
 
     /**
@@ -23,7 +22,7 @@ public record Declarations(List<Declared> all) {
             return shards == 0
                     ? List.of(name)
                     : IntStream.range(0, shards)
-                            .mapToObj(index -> GroupNames.ofShard(name, index))
+                            .mapToObj(index -> GroupNames.shard(name, index))
                             .toList();
         }
     }
@@ -33,9 +32,9 @@ public record Declarations(List<Declared> all) {
     }
 
     public Declarations withShards(String name, TypeSettings<?, ?, ?> type, int count) {
-        if (count < 1 || count > MAX_GROUPS) {
-            throw new IllegalArgumentException(
-                    "shards: the count " + count + " of \"" + name + "\" must be from 1 to " + MAX_GROUPS);
+        if (count < 1 || count > CatalogueState.MAX_GROUPS) {
+            throw new IllegalArgumentException("shards: the count " + count + " of \"" + name + "\" must be from 1 to "
+                    + CatalogueState.MAX_GROUPS);
         }
         return with("shards", new Declared(name, type, count));
     }
@@ -47,9 +46,9 @@ public record Declarations(List<Declared> all) {
         }
         List<Declared> more = Stream.concat(all.stream(), Stream.of(added)).toList();
         int groups = more.stream().mapToInt(each -> Math.max(1, each.shards())).sum();
-        if (groups > MAX_GROUPS) {
+        if (groups > CatalogueState.MAX_GROUPS) {
             throw new IllegalArgumentException(field + ": \"" + added.name() + "\" makes " + groups
-                    + " groups, and a host runs at most " + MAX_GROUPS);
+                    + " groups, and a host runs at most " + CatalogueState.MAX_GROUPS);
         }
         return new Declarations(more);
     }
