@@ -5,7 +5,7 @@ import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.application.Tables;
 import dev.coracle.testkit.internal.base.MemberFiles;
-import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.WalReader;
 import dev.coracle.testkit.internal.cluster.Cluster;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.world.Processes;
@@ -61,7 +61,7 @@ public final class DataLossFaults {
         cluster.close(host);
         whenDown(host, MAX_POLLS, () -> {
             SimDisk disk = processes.host(host).disk();
-            DurableLog log = logOf(disk);
+            WalReader log = WalReader.atEnd(disk, MemberFiles.LOG);
             boolean closed = log.isMarkedAsClosed();
             List<String> segments = new ArrayList<>(disk.durableNames(MemberFiles.LOG));
             segments.removeIf(name -> !name.endsWith(".wal") || (!closed && name.equals(log.lastSegment())));
@@ -146,7 +146,7 @@ public final class DataLossFaults {
     void rotTail(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         processes.crash(host);
-        DurableLog log = logOf(disk);
+        WalReader log = WalReader.atEnd(disk, MemberFiles.LOG);
         if (!log.lastSegment().isEmpty()) {
             disk.rot(MemberFiles.LOG.resolve(log.lastSegment()), log.end() + random.nextInt(600), random.nextInt(8));
         }
@@ -183,12 +183,6 @@ public final class DataLossFaults {
         } else {
             processes.after(Duration.ofMillis(1), () -> whenDown(host, pollsLeft - 1, action));
         }
-    }
-
-    private static DurableLog logOf(SimDisk disk) {
-        DurableLog log = new DurableLog(disk, MemberFiles.LOG, (index, term, previous, hash) -> {});
-        log.refresh();
-        return log;
     }
 
     private static boolean exists(Disk disk, Path path) {

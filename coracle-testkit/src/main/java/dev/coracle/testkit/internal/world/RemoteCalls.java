@@ -72,7 +72,8 @@ final class RemoteCalls {
     /** Why a port refuses a request as one for another cluster, or null if it does not. */
     static @Nullable String otherCluster(Port port, CallRequest request) {
         if (request.clusterId() != 0 && request.clusterId() != port.binding().clusterId()) {
-            return "another cluster";
+            // A group's cluster id implies its kind.
+            return port.handlers().apply(request.clusterId()) == null ? "another cluster" : null;
         }
         Verdict ofKind = port.binding().admission().admitKind(request.clusterKind());
         return ofKind.isAccepted() ? null : ofKind.text();
@@ -80,21 +81,23 @@ final class RemoteCalls {
 
     /** Hands a request that has arrived to the member's handler. */
     static void serve(Port port, CallRequest request, CallHandler.Responder responder) {
-        Verdict verdict =
-                port.binding().admission().admitCall(request.from(), request.kind(), new Connection(null, null));
+        long peer = port.binding().host() ? request.from() & Endpoint.HOST_BITS : request.from();
+        Verdict verdict = port.binding().admission().admitCall(peer, request.kind(), new Connection(null, null));
         if (!verdict.isAccepted()) {
             responder.refuse(verdict.text());
             return;
         }
+        CallHandler handler = request.clusterId() == 0
+                ? port.binding().callHandler()
+                : port.handlers().apply(request.clusterId());
+        if (handler == null) {
+            responder.refuse("the group has left this host");
+            return;
+        }
         port.process().onCall(request.kind());
         try {
-            port.binding()
-                    .callHandler()
-                    .handle(
-                            request.from(),
-                            request.kind(),
-                            request.payload().array().clone(),
-                            responder);
+            handler.handle(
+                    request.from(), request.kind(), request.payload().array().clone(), responder);
         } catch (RuntimeException e) {
             responder.unknown(String.valueOf(e.getMessage()));
         } catch (BugError e) {

@@ -1,12 +1,18 @@
 package dev.coracle.testkit.internal.world;
 
 import dev.coracle.World;
+import dev.coracle.transport.grpc.CallHandler;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What remote calls need of the simulated network: who listens where, and what becomes of the data on a link. */
 interface Wires {
-    /** A member's open port. */
-    record Port(SimProcess process, World.Binding binding) {}
+    /**
+     * The open port of a member or a host.
+     *
+     * @param handlers finds the handler of the group that has a cluster id, or null
+     */
+    record Port(SimProcess process, World.Binding binding, LongFunction<@Nullable CallHandler> handlers) {}
 
     /** The open port at an address, or null. */
     @Nullable

@@ -68,7 +68,8 @@ class DurableLogTest {
             log.refresh();
             assertThat(log.lastIndex()).isEqualTo(index + 9);
         }
-        assertThat(log.lastSegment()).isNotEqualTo("0000000000000000-0000000000000000.wal");
+        assertThat(WalReader.atEnd(disk, DIRECTORY).lastSegment())
+                .isNotEqualTo("0000000000000000-0000000000000000.wal");
         store.append(0, new HardState(2, 2, 291), entries(2, 295, 296));
         store.sync();
         log.refresh();
@@ -102,11 +103,9 @@ class DurableLogTest {
         WalLogStore store = open();
         store.append(0, new HardState(1, 2, 0), entries(1, 1, 3));
         store.sync();
-        log.refresh();
-        assertThat(log.isMarkedAsClosed()).isFalse();
+        assertThat(WalReader.atEnd(disk, DIRECTORY).isMarkedAsClosed()).isFalse();
         store.close();
-        log.refresh();
-        assertThat(log.isMarkedAsClosed()).isTrue();
+        assertThat(WalReader.atEnd(disk, DIRECTORY).isMarkedAsClosed()).isTrue();
     }
 
     @Test

@@ -1,0 +1,379 @@
+package dev.coracle.testkit.internal.world;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.Dialect;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The port of one process. It has the links to the peers, shakes hands with them, and sends and receives the frames that carry the
+ * messages of its groups. A single member has one group, and a host attaches further ones.
+ */
+final class Endpoint {
+    /** The interval at which a member repeats its handshake with each peer, as if their connection had broken. */
+    private static final long STREAM_NANOS = 2_000_000_000;
+
+    /** The part of a hosted member's id that is the id of its host. */
+    static final long HOST_BITS = 0xffff_ffffL;
+
+    /** The group that a host names in its handshake. */
+    private static final long ALL_GROUPS = -1;
+
+    private static final Connection CONNECTION = new Connection(null, null);
+    private static final Codec<Message> CODEC = Dialect.NATIVE.codec().messages();
+
+    /** The messages that one flush sends to the peer {@code to}, encoded, for each group. */
+    record Frame(Endpoint from, long to, Map<Long, List<byte[]>> batches) {}
+
+    private final SimulatedNetwork network;
+    private final SimProcess process;
+    private final World.Binding binding;
+    private final RemoteCalls calls;
+    private final Wires.Port port;
+    private final GroupNetwork root;
+    private final Map<Long, GroupNetwork> groups = new TreeMap<>();
+    private final Map<Long, String> peers = new HashMap<>();
+    private final Map<Long, Frame> outgoing = new LinkedHashMap<>();
+    private final Set<Long> removed = new HashSet<>();
+    private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
+
+    /** For each peer id, whether this endpoint last told its own member that the peer is connected. */
+    private final Map<Long, Boolean> connected = new HashMap<>();
+
+    private String advertised = "";
+    private List<Long> starts = List.of();
+    private boolean calledByPeer;
+    private boolean closed;
+
+    Endpoint(SimulatedNetwork network, SimProcess process, World.Binding binding, RemoteCalls calls) {
+        this.network = network;
+        this.process = process;
+        this.binding = binding;
+        this.calls = calls;
+        port = new Wires.Port(process, binding, this::handlerOf);
+        root = attach(0, binding.id(), binding.clusterId(), binding.snapshots(), binding.callHandler());
+    }
+
+    Wires.Port port() {
+        return port;
+    }
+
+    GroupNetwork root() {
+        return root;
+    }
+
+    boolean isOpen() {
+        return !closed && !process.hasEnded();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    boolean wasCalledByPeer() {
+        return calledByPeer;
+    }
+
+    GroupNetwork attach(long group, long memberId, long clusterId, SnapshotStore snapshots, CallHandler handler) {
+        if (groups.containsKey(group) || handlerOf(clusterId) != null || peerOf(memberId) != binding.id()) {
+            throw new IllegalArgumentException("group " + group + " with the cluster id " + clusterId + " and member "
+                    + memberId + " is attached already, or belongs to another host than " + binding.id());
+        }
+        Caller caller = calls.caller(process, clusterId, binding.admission().clusterKind(), memberId);
+        GroupNetwork attached = new GroupNetwork(
+                network, this, new GroupNetwork.Identity(group, memberId, clusterId), snapshots, handler, caller);
+        groups.put(group, attached);
+        return attached;
+    }
+
+    void detach(GroupNetwork group) {
+        groups.remove(group.identity().group(), group);
+    }
+
+    void close() {
+        closed = true;
+    }
+
+    /** Returns the member of a group here if it has this id and takes messages, and otherwise null. */
+    @Nullable
+    GroupNetwork receiver(long group, long memberId) {
+        GroupNetwork found = groups.get(group);
+        return found != null && found.isStarted() && found.identity().memberId() == memberId ? found : null;
+    }
+
+    private @Nullable CallHandler handlerOf(long clusterId) {
+        for (GroupNetwork group : groups.values()) {
+            if (group.identity().clusterId() == clusterId) {
+                return group.handler();
+            }
+        }
+        return null;
+    }
+
+    // ---- peers
+
+    /** Returns the id of the process that runs a member. */
+    long peerOf(long memberId) {
+        return binding.host() ? memberId & HOST_BITS : memberId;
+    }
+
+    @Nullable
+    String addressOf(long memberId) {
+        return peers.get(peerOf(memberId));
+    }
+
+    void forPeersAt(String address, LongConsumer action) {
+        peers.forEach((id, peer) -> {
+            if (peer.equals(address)) {
+                action.accept(id);
+            }
+        });
+    }
+
+    void advertise(String address) {
+        advertised = address;
+    }
+
+    void tellStarts(List<Long> newStarts) {
+        starts = newStarts;
+    }
+
+    void setPeer(long id, String address) {
+        removed.remove(id);
+        if (!address.equals(peers.put(id, address))) {
+            process.after(network.delay(), () -> openStream(id, address));
+        }
+    }
+
+    void removePeer(long id) {
+        peers.remove(id);
+        removed.add(id);
+    }
+
+    /**
+     * Performs a handshake with a peer now, and repeats the handshake periodically. This imitates a real member,
+     * which connects even when it has nothing to send, in order to make itself known to its peers.
+     */
+    private void openStream(long id, String address) {
+        if (closed || !address.equals(peers.get(id))) {
+            return;
+        }
+        Endpoint target = network.listening(address);
+        if (target != null && target.root.isStarted() && !isCutFrom(address)) {
+            shakeHands(target, id);
+        } else {
+            disconnected(id);
+        }
+        process.after(STREAM_NANOS, () -> openStream(id, address));
+    }
+
+    boolean isCutFrom(String address) {
+        return network.isCut(process.host().address(), address);
+    }
+
+    // ---- frames
+
+    void enqueue(long group, Message message) {
+        outgoing.computeIfAbsent(peerOf(message.to()), to -> new Frame(this, to, new LinkedHashMap<>()))
+                .batches
+                .computeIfAbsent(group, absent -> new ArrayList<>())
+                .add(CODEC.encode(message));
+    }
+
+    void flush() {
+        for (Frame frame : outgoing.values()) {
+            String address = peers.get(frame.to);
+            if (address == null) {
+                unreachable(frame.to);
+            } else {
+                network.transmit(frame, process.host().address(), address);
+            }
+        }
+        outgoing.clear();
+    }
+
+    void arrive(Frame frame, String address) {
+        arrive(frame, address, isCutFrom(address));
+    }
+
+    void arrive(Frame frame, String address, boolean cut) {
+        long to = frame.to;
+        Endpoint target = network.listening(address);
+        if (target == null || !target.root.isStarted() || cut) {
+            lose(to);
+            return;
+        }
+        if (!shakeHands(target, to)) {
+            return;
+        }
+        Map<Long, List<Message>> batches = decode(frame);
+        if (batches == null) {
+            lose(to);
+            return;
+        }
+        network.note(network.events().nowNanos());
+        network.note(binding.id());
+        network.note(to);
+        for (List<Message> batch : batches.values()) {
+            batch.forEach(
+                    message -> network.note(message.type().ordinal() + 31 * message.index() + 97 * message.term()));
+        }
+        target.process.arrives(0, () -> batches.forEach(target::deliver));
+    }
+
+    /** Returns null if the frame was damaged on its way, even if it still decodes: a real checksum would catch the damage. */
+    private @Nullable Map<Long, List<Message>> decode(Frame frame) {
+        Map<Long, List<Message>> batches = new LinkedHashMap<>();
+        boolean broken = network.happens(network.conditions().damaged);
+        try {
+            for (Map.Entry<Long, List<byte[]>> batch : frame.batches.entrySet()) {
+                List<Message> messages = new ArrayList<>();
+                for (byte[] bytes : batch.getValue()) {
+                    messages.add(CODEC.decode(broken ? network.damaged(bytes) : bytes));
+                }
+                batches.put(batch.getKey(), messages);
+            }
+        } catch (CodecException e) {
+            return null;
+        }
+        return broken ? null : batches;
+    }
+
+    private void deliver(long group, List<Message> messages) {
+        GroupNetwork receiver = groups.get(group);
+        if (receiver != null) {
+            long own = receiver.identity().memberId();
+            receiver.offer(
+                    messages.stream().filter(message -> message.to() == own).toList());
+        }
+    }
+
+    void lose(long to) {
+        if (network.onLost()) {
+            unreachable(to);
+        }
+    }
+
+    private void unreachable(long to) {
+        process.after(network.delay(), () -> {
+            if (root.isStarted() && !closed) {
+                tellGroups(to, (inbound, member) -> inbound.unreachable(0, member));
+                disconnected(to);
+            }
+        });
+    }
+
+    void connectionRefused(long id) {
+        process.after(
+                network.delay() + network.delay(),
+                () -> tellGroups(id, (inbound, member) -> inbound.connectionRefused(0, member)));
+    }
+
+    private void tellGroups(long peer, ObjLongConsumer<Transport.Inbound> news) {
+        List.copyOf(groups.values()).forEach(group -> group.tellOf(peer, news));
+    }
+
+    void disconnected(long id) {
+        process.after(0, () -> {
+            if (!closed && !Boolean.FALSE.equals(connected.put(id, false))) {
+                binding.listener().disconnected(id);
+            }
+        });
+    }
+
+    // ---- handshakes
+
+    /**
+     * Performs the handshake that opens a connection from this member to {@code target}, and returns whether both
+     * members accept the connection. The simulation repeats the handshake before each frame of messages, as if the
+     * connection broke every time.
+     */
+    boolean shakeHands(Endpoint target, long to) {
+        Handshake handshake = new Handshake(
+                Handshake.VERSION,
+                binding.clusterId(),
+                binding.host() ? ALL_GROUPS : 0,
+                binding.id(),
+                binding.incarnation(),
+                to,
+                advertised,
+                // The receiver uses the sender's recent startups to detect a copied data directory. Omit them if
+                // the sender's process has ended: on a real network, a frame still in flight would need no new
+                // handshake.
+                process.hasEnded() ? List.of() : starts,
+                binding.admission().clusterName(),
+                binding.admission().clusterKind());
+        Verdict verdict = target.examine(handshake);
+        if (verdict.isAccepted()) {
+            verdict = binding.admission().admitReceiver(target.binding.id(), target.binding.incarnation());
+        }
+        if (verdict.isAccepted()) {
+            refusedBy.remove(to);
+            if (!Boolean.TRUE.equals(connected.put(to, true))) {
+                binding.listener().connected(to, target.binding.incarnation());
+            }
+            return true;
+        }
+        if (refusedBy.put(to, verdict.code()) != verdict.code()) {
+            Verdict refusal = verdict;
+            process.after(network.delay(), () -> {
+                // On a real link, a refusal ends its connection, and only the next one can be accepted.
+                if (refusedBy.get(to) == refusal.code()) {
+                    connected.remove(to, true);
+                    binding.listener().refused(to, refusal.code(), refusal.text());
+                }
+            });
+        }
+        lose(to);
+        return false;
+    }
+
+    private Verdict examine(Handshake handshake) {
+        calledByPeer |= handshake.receiver() == binding.id() && handshake.node() != binding.id();
+        if (handshake.clusterId() != binding.clusterId()) {
+            if (handshake.receiver() == binding.id()) {
+                binding.listener().mistaken(handshake);
+            } else {
+                binding.listener().misaddressed(handshake);
+            }
+            return Verdict.refused(RefusalCode.CLUSTER, "another cluster");
+        }
+        if (handshake.group() != (binding.host() ? ALL_GROUPS : 0)) {
+            return Verdict.refused(RefusalCode.GROUP, "one is a host, and the other a single member");
+        }
+        Verdict ofKind = binding.admission().admitKind(handshake.clusterKind());
+        if (!ofKind.isAccepted()) {
+            return ofKind;
+        }
+        if (removed.contains(handshake.node())) {
+            return Verdict.refused(RefusalCode.REMOVED, "it was removed from the cluster");
+        }
+        if (handshake.receiver() != binding.id()) {
+            return Verdict.refused(RefusalCode.RECEIVER, "another node is meant");
+        }
+        if (handshake.node() == binding.id()) {
+            return Verdict.refused(RefusalCode.INCARNATION, "another node has the id of this one");
+        }
+        return binding.admission().admit(handshake, CONNECTION);
+    }
+}

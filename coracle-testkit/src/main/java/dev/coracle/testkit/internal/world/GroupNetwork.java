@@ -1,0 +1,265 @@
+package dev.coracle.testkit.internal.world;
+
+import dev.coracle.Caller;
+import dev.coracle.Network;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.CallHandler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** One group's use of its process's {@link Endpoint}. Only the root group, which has bound the port, controls the links. */
+final class GroupNetwork implements Network {
+    private static final int MAX_OFFERS = 200;
+    private static final long RETRY_NANOS = 1_000_000;
+
+    record Identity(long group, long memberId, long clusterId) {}
+
+    private final SimulatedNetwork network;
+    private final Endpoint endpoint;
+    private final SimProcess process;
+    private final Identity identity;
+    private final SnapshotStore snapshots;
+    private final CallHandler handler;
+    private final Caller caller;
+    private final boolean isRoot;
+    private final boolean isHosted;
+    private final Transport transport = new GroupTransport();
+    private final List<SnapshotTransfer> incoming = new ArrayList<>();
+
+    /** For each peer, the member there with which this one has last exchanged a message. */
+    private final Map<Long, Long> contacts = new HashMap<>();
+
+    private Transport.@Nullable Inbound inbound;
+    private boolean closed;
+
+    GroupNetwork(
+            SimulatedNetwork network,
+            Endpoint endpoint,
+            Identity identity,
+            SnapshotStore snapshots,
+            CallHandler handler,
+            Caller caller) {
+        this.network = network;
+        this.endpoint = endpoint;
+        this.process = endpoint.port().process();
+        this.identity = identity;
+        this.snapshots = snapshots;
+        this.handler = handler;
+        this.caller = caller;
+        this.isRoot = identity.group == 0;
+        this.isHosted = endpoint.port().binding().host();
+    }
+
+    Endpoint endpoint() {
+        return endpoint;
+    }
+
+    Identity identity() {
+        return identity;
+    }
+
+    SnapshotStore snapshots() {
+        return snapshots;
+    }
+
+    CallHandler handler() {
+        return handler;
+    }
+
+    /** The snapshots that are on their way to this member. */
+    List<SnapshotTransfer> incoming() {
+        return incoming;
+    }
+
+    boolean isStarted() {
+        return inbound != null && !closed;
+    }
+
+    boolean isClosed() {
+        return closed || endpoint.isClosed();
+    }
+
+    /** Passes news to the node, unless it has not started yet or its transport is closed. */
+    void tell(Consumer<Transport.Inbound> news) {
+        Transport.Inbound in = inbound;
+        if (in != null && !isClosed()) {
+            news.accept(in);
+        }
+    }
+
+    /** Passes news about the member that runs at a peer to the node. */
+    void tellOf(long peer, ObjLongConsumer<Transport.Inbound> news) {
+        Long member = isRoot ? Long.valueOf(peer) : contacts.get(peer);
+        if (member != null) {
+            tell(in -> news.accept(in, member));
+        }
+    }
+
+    void offer(List<Message> messages) {
+        messages.forEach(message -> contacts.put(endpoint.peerOf(message.from()), message.from()));
+        // A host drops what a full queue does not take, because waiting would hold up the other groups of the
+        // connection.
+        offer(messages, isHosted ? 0 : MAX_OFFERS);
+    }
+
+    private void offer(List<Message> messages, int retries) {
+        tell(in -> {
+            int taken = in.offer(0, messages);
+            if (taken < messages.size() && retries > 0) {
+                List<Message> rest = List.copyOf(messages.subList(taken, messages.size()));
+                process.after(RETRY_NANOS, () -> offer(rest, retries - 1));
+            }
+        });
+    }
+
+    @Override
+    public Transport transport() {
+        return transport;
+    }
+
+    @Override
+    public String boundAddress() {
+        return process.host().address();
+    }
+
+    @Override
+    public void advertise(String address) {
+        if (isRoot) {
+            endpoint.advertise(address);
+        }
+    }
+
+    @Override
+    public void tellStarts(List<Long> starts) {
+        if (isRoot) {
+            endpoint.tellStarts(starts);
+        }
+    }
+
+    @Override
+    public Network attach(long group, long memberId, long clusterId, SnapshotStore store, CallHandler callHandler) {
+        if (!isRoot || !isHosted) {
+            return Network.super.attach(group, memberId, clusterId, store, callHandler);
+        }
+        return endpoint.attach(group, memberId, clusterId, store, callHandler);
+    }
+
+    @Override
+    public void flush() {
+        endpoint.flush();
+    }
+
+    @Override
+    public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+        return caller.call(address, kind, request, timeout);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> callInBundle(
+            long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return caller.callInBundle(clusterId, address, kind, request, timeout);
+    }
+
+    @Override
+    public void close() {
+        closeTransport();
+        if (!isRoot) {
+            endpoint.detach(this);
+        }
+    }
+
+    private void closeTransport() {
+        if (isRoot) {
+            endpoint.close();
+        } else {
+            closed = true;
+            // The group's directory may be used again at once, so no transfer may go on writing into it.
+            List.copyOf(incoming).forEach(transfer -> transfer.end(true));
+        }
+    }
+
+    private final class GroupTransport implements Transport {
+        @Override
+        public void start(Inbound newInbound) {
+            inbound = newInbound;
+            if (process.host().hasPower()) {
+                process.host().reception().onNodeStarted(process.host().disk());
+            }
+        }
+
+        @Override
+        public void setPeer(long id, String address) {
+            if (isRoot) {
+                endpoint.setPeer(id, address);
+            }
+        }
+
+        @Override
+        public void removePeer(long id) {
+            if (isRoot) {
+                endpoint.removePeer(id);
+            }
+        }
+
+        @Override
+        public void send(long group, Message message) {
+            if (isClosed() || !process.host().hasPower()) {
+                return;
+            }
+            network.observer(process, identity.group).onSend(message);
+            contacts.put(endpoint.peerOf(message.to()), message.to());
+            if (message instanceof Message.InstallSnapshot install) {
+                SnapshotTransfer.begin(network, GroupNetwork.this, install);
+            } else {
+                endpoint.enqueue(identity.group, message);
+            }
+        }
+
+        @Override
+        public void sendNote(long group, long to, byte[] note) {
+            String address = endpoint.addressOf(to);
+            if (isClosed()
+                    || address == null
+                    || !process.host().hasPower()
+                    || network.happens(network.conditions().lost)) {
+                return;
+            }
+            network.events().after(network.delay(), () -> {
+                Endpoint target = network.listening(address);
+                // A note is a small message between members that is not part of Raft. Notes share a connection with
+                // Raft messages, so a note also arrives only if the peer accepts that connection's handshake.
+                if (target != null
+                        && !endpoint.isCutFrom(address)
+                        && endpoint.shakeHands(target, endpoint.peerOf(to))) {
+                    target.port().process().arrives(0, () -> {
+                        GroupNetwork receiver = target.receiver(identity.group, to);
+                        if (receiver != null) {
+                            receiver.tell(in -> in.offerNote(0, identity.memberId, note.clone()));
+                        }
+                    });
+                }
+            });
+        }
+
+        @Override
+        public void flush() {
+            if (!isHosted) {
+                endpoint.flush();
+            }
+        }
+
+        @Override
+        public void close() {
+            closeTransport();
+        }
+    }
+}
