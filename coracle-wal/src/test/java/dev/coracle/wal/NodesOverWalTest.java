@@ -49,6 +49,18 @@ class NodesOverWalTest {
     }
 
     @Test
+    void nodesRunOnTheSharedLog() {
+        int acknowledged = 0;
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 6; seed++) {
+            WalOptions options =
+                    LogFixture.SMALL.withSegmentBytes(1024L << 2 * (seed % 3)).withMaxBatchBytes(16 << 10);
+            acknowledged +=
+                    FaultRun.of(seed, id -> new SimDiskStorage(options, true)).acknowledged();
+        }
+        assertThat(acknowledged).isGreaterThan(10 * SEEDS);
+    }
+
+    @Test
     void theSameSeedGivesTheSameRun() {
         FaultRun first = run(4711, new ArrayList<>());
         assertThat(run(4711, new ArrayList<>())).isEqualTo(first);

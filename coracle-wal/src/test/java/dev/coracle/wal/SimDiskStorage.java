@@ -14,6 +14,8 @@ import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.sim.SimStorage;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.SharedLogOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -25,16 +27,28 @@ final class SimDiskStorage implements SimStorage {
     private final SimDisk disk = new SimDisk();
     private final WalOptions options;
     private final LogModel model = new LogModel();
-    private @Nullable FileSnapshotStore snapshots;
+    private final boolean shared;
+    private @Nullable SnapshotStore snapshots;
     private boolean lostPower;
     private int tornTails;
 
     SimDiskStorage(WalOptions options) {
+        this(options, false);
+    }
+
+    /** With {@code shared}, the node gets a view of a host's shared log. */
+    SimDiskStorage(WalOptions options, boolean shared) {
+        this.shared = shared;
         this.options = options;
     }
 
     @Override
     public LogStore openLog() throws StorageException {
+        if (shared) {
+            HostStorage host = new HostStorage(disk.process(), Path.of("/data"), SharedLogOptions.of(options));
+            snapshots = host.snapshots(HostStorage.ROOT);
+            return new Remembering(host.openLog(HostStorage.ROOT));
+        }
         LogFixture files = new LogFixture(disk.process(), Path.of("/data"), options);
         FileSnapshotStore beside = files.snapshots();
         WalLogStore log = WalLogStore.open(files.disk, files.wal, beside, options);
@@ -97,7 +111,7 @@ final class SimDiskStorage implements SimStorage {
         return tornTails;
     }
 
-    private void check(WalLogStore log, long group, LogStore.Recovered found) {
+    private void check(LogStore log, long group, LogStore.Recovered found) {
         try {
             model.recover(Recovered.read(log, group, found));
         } catch (StorageException unreadable) {
@@ -108,9 +122,9 @@ final class SimDiskStorage implements SimStorage {
 
     /** The log, which tells the model what it is given, and asks it about what is found. */
     private final class Remembering implements LogStore {
-        private final WalLogStore log;
+        private final LogStore log;
 
-        Remembering(WalLogStore log) {
+        Remembering(LogStore log) {
             this.log = log;
         }
 

@@ -95,10 +95,6 @@ final class EntryChain {
         return files.stream().filter(file -> index <= file.last()).findFirst().orElseThrow();
     }
 
-    long fileBytes() {
-        return files.stream().mapToLong(EntryFile::length).sum();
-    }
-
     /** Implements {@link dev.coracle.node.LogStore#lowestWithin}. The entries of a span count as equally large. */
     long lowestWithin(long low, long high, long bytes) {
         long left = bytes;

@@ -1,5 +1,6 @@
 package dev.coracle.wal.shared;
 
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.raft.Entry;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -24,40 +24,41 @@ final class EntryFiles {
 
     private static final int VERSION = 1;
     private static final int SPAN_BYTES = 64 << 10;
-    private static final Pattern KEY = Pattern.compile("[0-9a-f]{16}");
     private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}\\.entries");
-    private static final int HEX = 16;
 
     private final Disk disk;
-    private final Path directory;
+    private final HostLayout layout;
     private final int fileBytes;
     private final int spanBytes;
 
-    EntryFiles(Disk disk, Path directory, int fileBytes) {
+    EntryFiles(Disk disk, HostLayout layout, int fileBytes) {
         this.disk = disk;
-        this.directory = directory;
+        this.layout = layout;
         this.fileBytes = fileBytes;
         this.spanBytes = Math.min(SPAN_BYTES, fileBytes / 2);
     }
 
     Path directoryOf(long key) {
-        return directory.resolve(String.format(Locale.ROOT, "%016x", key));
+        return layout.group(key);
     }
 
     Path pathOf(long key, long first) {
-        return directoryOf(key).resolve(String.format(Locale.ROOT, "%016x.entries", first));
+        return layout.entries(key, first);
     }
 
-    /** Returns the keys of the groups that have a directory. */
-    List<Long> keys() throws IOException {
-        return disk.list(directory).stream()
-                .filter(KEY.asMatchPredicate())
-                .map(name -> Long.parseUnsignedLong(name, HEX))
-                .toList();
+    /** Refuses a key without records that has entry files: the journal has lost it, and it must not start empty. */
+    void requireNone(long key) throws GroupStorageException {
+        try {
+            if (Directories.contents(disk, directoryOf(key)).stream().anyMatch(NAME.asMatchPredicate())) {
+                throw new IOException("it holds entries, but the journal has no record of the group");
+            }
+        } catch (IOException e) {
+            throw failed(key, "use", directoryOf(key), e);
+        }
     }
 
     boolean hasRoomFor(long bytes) throws IOException {
-        return disk.usableSpace(directory) >= bytes;
+        return disk.usableSpace(layout.directory()) >= bytes;
     }
 
     /**
@@ -185,12 +186,13 @@ final class EntryFiles {
         }
     }
 
-    /** Deletes the entry files of a dropped group, and its directory if nothing else is in it. */
+    /** Durably deletes the directory of a dropped group, with its snapshots and checkpoints. */
     void deleteGroup(long key) throws IOException {
-        deleteExcept(key, List.of());
-        if (disk.exists(directoryOf(key)) && disk.list(directoryOf(key)).isEmpty()) {
+        if (disk.exists(directoryOf(key))) {
+            Directories.deleteContents(disk, directoryOf(key));
             disk.delete(directoryOf(key));
         }
+        disk.syncDirectory(layout.groups());
     }
 
     private static void requireLength(DiskFile file, long length) throws IOException {

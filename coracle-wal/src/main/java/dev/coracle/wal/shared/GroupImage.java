@@ -17,6 +17,21 @@ record GroupImage(
         List<SnapshotMetadata> snapshots,
         EntryChain chain,
         @Nullable Received received) {
+    /**
+     * Returns the image without the committed entries up to an index, and gives up this one. The records that have made
+     * those entries unnecessary are in the journal before the summary is recorded.
+     */
+    GroupImage releasedUpTo(long index) {
+        long base = Math.min(index, state.commit());
+        if (base <= chain.baseIndex()) {
+            return this;
+        }
+        chain.release(base);
+        List<SnapshotMetadata> kept =
+                snapshots.stream().filter(snapshot -> snapshot.index() >= base).toList();
+        return new GroupImage(key, state, kept, chain, received);
+    }
+
     /** A leader's snapshot and the entries behind it. They replace the log when a hard state commits the snapshot. */
     record Received(SnapshotMetadata snapshot, EntryChain chain) {
         Received copy() {

@@ -43,6 +43,11 @@ final class GroupLog {
 
     private @Nullable GroupStorageException failure;
 
+    /** The highest index that was released. Invariant: a durable, committed snapshot record covers it. */
+    private long releasedIndex;
+
+    private boolean dropDurable;
+
     GroupLog(long key, long round) {
         this.key = key;
         this.imageRound = round;
@@ -140,18 +145,37 @@ final class GroupLog {
         return true;
     }
 
-    /** Forgets the entries up to an index, and returns the size of the files that are no longer needed. */
-    synchronized long release(long round, long index) {
+    /** Forgets the entries up to an index, and tells whether files may have become unused. */
+    synchronized boolean release(long round, long index) {
         if (index <= chain.baseIndex()) {
-            return 0;
+            // A leader's snapshot may have replaced the log.
+            boolean isNew = index > releasedIndex;
+            releasedIndex = Math.max(releasedIndex, index);
+            return isNew;
         }
-        long covered = newestSnapshot(state.commit());
+        long covered = coveredIndex();
         Check.that(index <= covered, "group %d released up to %d, but its snapshot is at %d", key, index, covered);
         beforeChange(round);
-        long before = chain.fileBytes();
+        int before = chain.files().size();
         chain.release(index);
+        releasedIndex = index;
         snapshots.removeIf(snapshot -> snapshot.index() < index);
-        return before - chain.fileBytes();
+        return chain.files().size() < before;
+    }
+
+    /** Returns the index of the newest committed snapshot, or 0. */
+    synchronized long coveredIndex() {
+        return newestSnapshot(state.commit());
+    }
+
+    /** Returns the index up to which the group needs no entries any more. */
+    synchronized long baseIndex() {
+        return isDropped() ? Long.MAX_VALUE : chain.baseIndex();
+    }
+
+    /** Returns the files that a recovery needs, or null while a crash could bring an earlier log back. */
+    synchronized @Nullable List<EntryFile> neededFiles() {
+        return !isDropped() && chain.baseIndex() <= releasedIndex ? chain.files() : null;
     }
 
     synchronized void drop(long round) {
@@ -166,6 +190,16 @@ final class GroupLog {
 
     synchronized boolean isDropped() {
         return droppedRound != Long.MAX_VALUE;
+    }
+
+    /** Notes that the journal is durable with all records of this group, so that no crash undoes them. */
+    synchronized void markDurable() {
+        releasedIndex = chain.baseIndex();
+        dropDurable = isDropped();
+    }
+
+    synchronized boolean isDropDurable() {
+        return dropDurable;
     }
 
     synchronized boolean wasDroppedBefore(long round) {

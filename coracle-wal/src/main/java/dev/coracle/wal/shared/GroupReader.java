@@ -45,6 +45,9 @@ final class GroupReader {
     LogStore.Recovered recover(GroupLog group) throws GroupStorageException {
         GroupImage image = group.copy();
         EntryChain chain = image.chain();
+        if (image.state().isEmpty() && chain.lastIndex() == 0) {
+            files.requireNone(group.key());
+        }
         if (group.failure() != null) {
             verify(group.key(), chain);
             group.setFailure(null);

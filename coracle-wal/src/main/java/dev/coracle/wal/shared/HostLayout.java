@@ -37,6 +37,11 @@ public record HostLayout(Path directory) {
         return group(key).resolve("snap");
     }
 
+    /** Returns the file in which the journal notes its last sync. */
+    Path syncMark() {
+        return journal().resolveSibling("wal.synced");
+    }
+
     Path entries(long key, long first) {
         return group(key).resolve(HexFormat.of().toHexDigits(first) + ".entries");
     }

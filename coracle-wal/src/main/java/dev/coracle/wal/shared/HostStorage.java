@@ -49,6 +49,8 @@ public final class HostStorage implements AutoCloseable {
 
     /** Returns the same snapshots for a state machine on disk, and creates their directory now. */
     public FileSnapshotStore snapshotFiles(long key) throws StorageException {
+        // A new journal is refused beside the directory of a replica, so the journal comes first.
+        log();
         return FileSnapshotStore.open(disk, layout.snapshots(key), LogView.GROUP);
     }
 
@@ -88,7 +90,6 @@ public final class HostStorage implements AutoCloseable {
         SharedLogStore shared = log();
         closeView(key);
         shared.drop(key);
-        shared.sync();
     }
 
     /** Makes everything durable, unless the journal has failed, and closes the shared log if it was opened. */

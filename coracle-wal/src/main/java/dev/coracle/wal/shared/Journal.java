@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the records of all groups, and writes them as entries of a {@link WalLogStore}. The first failure is final.
- * Not thread-safe, except for {@link #hasFailed}.
+ * Not thread-safe, except for {@link #hasFailed}, {@link #requireUsable} and {@link #abort}.
  */
 final class Journal {
     /** The term of all entries of the journal. */

@@ -62,7 +62,7 @@ final class JournalRecords {
                     case STATE -> group.append(0, in.state(), List.of());
                     case SNAPSHOT -> group.appendSnapshot(0, in.snapshot());
                     case ABANDON -> group.abandonReceived(0);
-                    case DROP -> groups.remove(key);
+                    case DROP -> group.drop(0);
                     default -> throw new IOException("damaged data: unknown record type " + type);
                 }
             }

@@ -13,10 +13,12 @@ import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import org.slf4j.Logger;
@@ -32,7 +34,7 @@ final class Opening {
     private static final int PAGE_BYTES = 1 << 20;
 
     private final Disk disk;
-    private final Path directory;
+    private final HostLayout layout;
     private final Path walDirectory;
     private final Path summaryDirectory;
     private final Path groupsDirectory;
@@ -42,10 +44,10 @@ final class Opening {
 
     Opening(Disk disk, Path directory, SharedLogOptions options) {
         this.disk = disk;
-        this.directory = directory;
-        this.walDirectory = directory.resolve("log").resolve("wal");
-        this.summaryDirectory = directory.resolve("log").resolve("snap");
-        this.groupsDirectory = directory.resolve("groups");
+        this.layout = new HostLayout(directory);
+        this.walDirectory = layout.journal();
+        this.summaryDirectory = layout.summaries();
+        this.groupsDirectory = layout.groups();
         this.options = options;
         this.walGroup = options.journal().group();
     }
@@ -62,14 +64,15 @@ final class Opening {
             LogStore.Recovered found = wal.recover(walGroup);
             readSummary(summaries, found.snapshot());
             long weight = replay(wal, found.snapshot().index() + 1, found.lastIndex());
-            EntryFiles files = new EntryFiles(disk, groupsDirectory, options.fileBytes());
+            EntryFiles files = new EntryFiles(disk, layout, options.fileBytes());
             tidy(files);
+            Journal journal = new Journal(wal, walGroup, found.lastIndex(), weight);
             return new SharedLogStore(
                     wal,
-                    new Journal(wal, walGroup, found.lastIndex(), weight),
+                    journal,
                     groups,
                     new GroupReader(files, snapshots),
-                    new SharedHousekeeping(wal.housekeeping(), summaries, files, groups, options),
+                    new SharedHousekeeping(wal.housekeeping(), journal, summaries, files, groups, options),
                     options);
         } catch (StorageException | RuntimeException | Error e) {
             try {
@@ -84,9 +87,12 @@ final class Opening {
     /** Refuses to begin a new journal beside existing groups, which would all come back empty. */
     private void requireJournal() throws StorageException {
         try {
-            if (!Directories.contents(disk, groupsDirectory).isEmpty()
-                    && Directories.contents(disk, walDirectory).stream().noneMatch(name -> name.endsWith(".wal"))) {
-                throw new IOException("it has no segments, but " + groupsDirectory + " holds groups");
+            boolean used = !Directories.contents(disk, groupsDirectory).isEmpty()
+                    || !Directories.contents(disk, summaryDirectory).isEmpty()
+                    || disk.exists(layout.syncMark());
+            if (used && Directories.contents(disk, walDirectory).stream().noneMatch(name -> name.endsWith(".wal"))) {
+                throw new IOException(
+                        "it has no segments, but other files in " + layout.directory() + " show that it had");
             }
         } catch (IOException e) {
             throw unusable("the journal in " + walDirectory, e);
@@ -128,35 +134,35 @@ final class Opening {
 
     /** Removes what an interrupted round left behind. Nothing is deleted from a group that has failed. */
     private void tidy(EntryFiles files) throws StorageException {
-        List<Long> keys;
         try {
             // An earlier start may have created the directory, and failed before it synced the parent.
-            disk.createDurably(directory);
+            disk.createDurably(layout.directory());
             disk.createDurably(groupsDirectory);
-            keys = files.keys();
         } catch (IOException e) {
             throw unusable("the directory " + groupsDirectory, e);
         }
-        for (GroupLog group : groups.values()) {
+        for (GroupLog group : new TreeMap<>(groups).values()) {
             try {
-                for (EntryFile file : group.files()) {
-                    files.cut(group.key(), file);
-                }
+                cutFiles(files, group);
+                group.markDurable();
+                SharedHousekeeping.deleteUnused(files, group);
             } catch (GroupStorageException e) {
                 LOG.error("{}", e.getMessage());
                 group.setFailure(e);
             }
         }
-        for (long key : keys) {
-            GroupLog group = groups.get(key);
+    }
+
+    private static void cutFiles(EntryFiles files, GroupLog group) throws GroupStorageException {
+        for (EntryFile file : group.files()) {
             try {
-                if (group == null) {
-                    files.deleteGroup(key);
-                } else if (group.failure() == null) {
-                    files.deleteExcept(key, group.files());
+                files.cut(group.key(), file);
+            } catch (GroupStorageException e) {
+                if (!(e.getCause() instanceof NoSuchFileException) || file.last() > group.coveredIndex()) {
+                    throw e;
                 }
-            } catch (IOException e) {
-                SharedHousekeeping.warnOfLeftovers(files.directoryOf(key), e);
+                // A release has no record, and deletes files that the summary still names.
+                group.release(0, file.last());
             }
         }
     }

@@ -5,21 +5,22 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Frees the journal, in rounds. A round moves committed entries to their groups' files, one group a turn, and writes
- * the summary. When the storage thread has recorded that, it deletes the files that the summary no longer names. This
- * worker also does the journal's own housekeeping.
+ * the summary. Released files are deleted at once, since a round needs space itself. This worker also does the
+ * journal's own housekeeping.
  */
 final class SharedHousekeeping implements Agent {
     /** Where the round is. The storage thread ends IDLE and WRITTEN, and this worker ends the others. */
@@ -33,7 +34,11 @@ final class SharedHousekeeping implements Agent {
     private static final Logger LOG = LoggerFactory.getLogger(SharedHousekeeping.class);
     private static final long RETRY_NANOS = 1_000_000_000;
 
+    /** Free space, the journal's last sync and its failure are polled. */
+    private static final long POLL_NANOS = 100_000_000;
+
     private final Agent journalWork;
+    private final Journal journal;
     private final SnapshotStore summaries;
     private final EntryFiles files;
     private final Map<Long, GroupLog> groups;
@@ -45,7 +50,6 @@ final class SharedHousekeeping implements Agent {
     private volatile long round;
 
     private volatile Runnable wakeUp = () -> {};
-    private volatile Runnable wakeWriter = () -> {};
 
     /** The last round whose groups were put into {@link #waiting}. */
     private long listedRound;
@@ -56,12 +60,12 @@ final class SharedHousekeeping implements Agent {
     private @Nullable GroupImage current;
 
     private final List<GroupImage> images = new ArrayList<>();
-    private final List<Long> dropped = new ArrayList<>();
 
-    /** The files of each group that the recorded summary needs, and those that the one of this round needs. */
-    private Map<Long, List<EntryFile>> recordedFiles = new HashMap<>();
+    /** The groups that may have unused files, by key. */
+    private final ConcurrentSkipListMap<Long, GroupLog> untidy = new ConcurrentSkipListMap<>();
 
-    private Map<Long, List<EntryFile>> writtenFiles = new HashMap<>();
+    /** The keys whose files could not be written the last time. */
+    private final Set<Long> unwritable = new HashSet<>();
 
     private boolean retrying;
     private long retryNanos;
@@ -69,18 +73,17 @@ final class SharedHousekeeping implements Agent {
 
     SharedHousekeeping(
             Agent journalWork,
+            Journal journal,
             SnapshotStore summaries,
             EntryFiles files,
             Map<Long, GroupLog> groups,
             SharedLogOptions options) {
         this.journalWork = journalWork;
+        this.journal = journal;
         this.summaries = summaries;
         this.files = files;
         this.groups = groups;
         this.options = options;
-        for (GroupLog group : groups.values()) {
-            recordedFiles.put(group.key(), group.files());
-        }
     }
 
     Phase phase() {
@@ -104,8 +107,10 @@ final class SharedHousekeeping implements Agent {
         wakeUp.run();
     }
 
-    void onWriterWork(Runnable callback) {
-        wakeWriter = callback;
+    /** Has the files deleted that a group has released, or all of them if its drop is durable. */
+    void tidy(GroupLog group) {
+        untidy.put(group.key(), group);
+        wakeUp.run();
     }
 
     /** Waits for the current turn, and prevents further ones. */
@@ -125,23 +130,42 @@ final class SharedHousekeeping implements Agent {
     }
 
     @Override
-    public synchronized long restNanos(long nowNanos) {
-        return Math.min(
-                journalWork.restNanos(nowNanos), retrying ? Math.max(0, retryNanos - nowNanos) : Long.MAX_VALUE);
+    public long restNanos(long nowNanos) {
+        return POLL_NANOS;
     }
 
+    /** Throws an {@link IllegalStateException}, caused by the {@link StorageException}, once the journal has failed. */
     @Override
     public synchronized int doWork(long nowNanos) {
         if (closed) {
-            retrying = false;
             return 0;
         }
+        try {
+            journal.requireUsable();
+        } catch (StorageException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
+        try {
+            return turn(nowNanos);
+        } catch (RuntimeException | Error e) {
+            // The round may have lost a group's image, and its summary would then forget the group.
+            journal.abort();
+            throw e;
+        }
+    }
+
+    private int turn(long nowNanos) {
+        // Read first: a round that is seen here began after its dropped groups were put into untidy.
+        Phase now = phase;
         int work = journalWork.doWork(nowNanos);
+        for (Map.Entry<Long, GroupLog> next = untidy.pollFirstEntry(); next != null; next = untidy.pollFirstEntry()) {
+            deleteUnused(files, next.getValue());
+            work++;
+        }
         if (retrying && nowNanos - retryNanos < 0) {
             return work;
         }
         retrying = false;
-        Phase now = phase;
         try {
             if (now == Phase.FILING) {
                 fileOrSummarize();
@@ -166,13 +190,15 @@ final class SharedHousekeeping implements Agent {
         while (!waiting.isEmpty()) {
             GroupLog group = waiting.getFirst();
             GroupImage image = current == null ? group.takeImage(round) : current;
+            if (image != null) {
+                image = image.releasedUpTo(group.baseIndex());
+            }
             current = image;
             boolean wrote = image != null && file(group, image);
             if (image != null) {
                 images.add(image);
-                writtenFiles.put(group.key(), image.chain().files());
             } else if (group.wasDroppedBefore(round)) {
-                dropped.add(group.key());
+                groups.remove(group.key());
             }
             current = null;
             waiting.removeFirst();
@@ -186,12 +212,11 @@ final class SharedHousekeeping implements Agent {
         }
         images.clear();
         phase = Phase.WRITTEN;
-        wakeWriter.run();
     }
 
     /**
-     * Moves a group's committed entries to its files, and tells whether it used the disk. If that fails, the group
-     * fails and its entries stay in the summary.
+     * Moves a group's committed entries to its files, and tells whether it used the disk. If that fails, the entries
+     * stay in the summary. The group fails if it happens again in the next round.
      *
      * @throws IOException if the disk is full, which is no fault of the group
      */
@@ -205,54 +230,51 @@ final class SharedHousekeeping implements Agent {
         if (bytes < options.minFilingBytes() || group.failure() != null) {
             return false;
         }
+        if (!files.hasRoomFor(bytes)) {
+            throw new IOException("the disk has no room for " + bytes + " bytes of entries");
+        }
         try {
             List<EntryFile> written = files.append(group.key(), chain.files(), committed);
             chain.adopt(written);
             group.adopt(written);
+            unwritable.remove(group.key());
         } catch (GroupStorageException e) {
             if (!files.hasRoomFor(bytes + options.fileBytes())) {
                 throw new IOException("the disk is full: " + e.getCause(), e);
             }
-            LOG.error("{}", e.getMessage());
-            group.setFailure(e);
+            if (unwritable.add(group.key())) {
+                LOG.warn(
+                        "cannot write to {}; the next round tries again: {}",
+                        files.directoryOf(group.key()),
+                        String.valueOf(e.getCause()));
+            } else {
+                LOG.error("{}", e.getMessage());
+                group.setFailure(e);
+            }
         }
         return true;
     }
 
     private void finish() {
-        writtenFiles.forEach((key, kept) -> {
-            List<EntryFile> before = recordedFiles.getOrDefault(key, List.of());
-            // Files are released oldest first, so it is enough to compare the first ones.
-            if (!before.isEmpty()
-                    && (kept.isEmpty() || kept.get(0).first() != before.get(0).first())) {
-                try {
-                    files.deleteExcept(key, kept);
-                } catch (IOException e) {
-                    warnOfLeftovers(files.directoryOf(key), e);
-                }
-            }
-        });
-        for (long key : dropped) {
-            try {
-                files.deleteGroup(key);
-            } catch (IOException e) {
-                warnOfLeftovers(files.directoryOf(key), e);
-            }
-            groups.remove(key);
-        }
         try {
             summaries.purge(options.journal().group(), Summary.metadata(round).id(), 1);
         } catch (StorageException e) {
             LOG.warn("cannot delete old summaries; the next round tries again: {}", e.getMessage());
         }
-        dropped.clear();
-        recordedFiles = writtenFiles;
-        writtenFiles = new HashMap<>();
         phase = Phase.IDLE;
-        wakeWriter.run();
     }
 
-    static void warnOfLeftovers(Path directory, IOException cause) {
-        LOG.warn("cannot delete unused files in {}; the next start tries again: {}", directory, cause.toString());
+    /** Deletes a group's unused entry files, or its directory if it was dropped. */
+    static void deleteUnused(EntryFiles files, GroupLog group) {
+        List<EntryFile> needed = group.neededFiles();
+        try {
+            if (group.isDropDurable()) {
+                files.deleteGroup(group.key());
+            } else if (needed != null) {
+                files.deleteExcept(group.key(), needed);
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot delete unused files in {}: {}", files.directoryOf(group.key()), e.toString());
+        }
     }
 }

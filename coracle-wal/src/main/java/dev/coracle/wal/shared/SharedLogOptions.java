@@ -13,7 +13,7 @@ import dev.coracle.wal.WalOptions;
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
     /** The journal's defaults, a summary every 32 MiB, and files of 8 MiB that grow by at least 2 KiB. */
-    public static final SharedLogOptions DEFAULTS = of(WalOptions.DEFAULTS);
+    public static final SharedLogOptions DEFAULTS = of(WalOptions.DEFAULTS, Long.MAX_VALUE);
 
     /** Checks the numbers. */
     public SharedLogOptions {
@@ -22,12 +22,17 @@ public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBy
         requirePositive("minFilingBytes", minFilingBytes);
     }
 
-    /**
-     * Returns the defaults for a journal. With segments below 32 MiB all thresholds shrink in proportion, so that the
-     * size of a segment governs the use of the disk, as it does for a single member.
-     */
+    /** Like {@link #of(WalOptions, long)}, for the heap of this JVM. */
     public static SharedLogOptions of(WalOptions journal) {
-        int summaryBytes = (int) Math.min(32 << 20, journal.segmentBytes());
+        return of(journal, Runtime.getRuntime().maxMemory());
+    }
+
+    /**
+     * Returns the defaults, scaled down so that a round covers at most one segment, and the entries in memory take at
+     * most an eighth of the heap.
+     */
+    public static SharedLogOptions of(WalOptions journal, long heapBytes) {
+        int summaryBytes = (int) Math.min(Math.min(32 << 20, heapBytes / 16), journal.segmentBytes());
         return new SharedLogOptions(journal, summaryBytes, summaryBytes / 4, Math.min(2048, summaryBytes / 16));
     }
 

@@ -46,12 +46,6 @@ public final class SharedLogStore implements LogStore {
     /** The journal's weight when the current round began. */
     private long roundWeight;
 
-    /** The size of the files that were released since the last round began. */
-    private long releasedBytes;
-
-    /** Whether a group was dropped since the last round began. */
-    private boolean droppedAny;
-
     private boolean closed;
 
     SharedLogStore(
@@ -92,14 +86,6 @@ public final class SharedLogStore implements LogStore {
                 .map(GroupLog::key)
                 .sorted()
                 .toList();
-    }
-
-    /**
-     * Sets the callback that wakes the storage thread when housekeeping needs it, or has made room. That thread should
-     * then call {@link #sync}, and retry refused writes. The callback must not block.
-     */
-    public void onWriterWork(Runnable wakeUp) {
-        housekeeping.onWriterWork(wakeUp);
     }
 
     /**
@@ -212,23 +198,21 @@ public final class SharedLogStore implements LogStore {
         }
     }
 
-    /**
-     * Deletes a group's log, also if the group has failed. This is not durable until {@link #sync} is called.
-     * Housekeeping then deletes the group's entry files. Its snapshots are left to their own store.
-     */
+    /** Durably deletes a group's log, also if the group has failed. Housekeeping then deletes its directory. */
     public synchronized void drop(long group) throws StorageException {
         requireUsable();
-        GroupLog log = groups.get(group);
-        if (log != null && !log.isDropped()) {
+        GroupLog log = groups.computeIfAbsent(group, key -> new GroupLog(key, housekeeping.round()));
+        if (!log.isDropped()) {
             try {
                 log.drop(housekeeping.round());
                 journal.add(JournalRecords.drop(group));
+                syncAll();
+                log.markDurable();
+                housekeeping.tidy(log);
             } catch (Error e) {
                 journal.abort();
                 throw e;
             }
-            mustSync = true;
-            droppedAny = true;
         }
     }
 
@@ -255,13 +239,16 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>A release has no record. It becomes durable with the next summary, and the files are deleted after that.
+     * <p>A release has no record. Opening infers it from a missing file that a snapshot covers.
      */
     @Override
     public synchronized void release(long group, long index) throws StorageException {
         requireUsable();
         try {
-            releasedBytes += find(group).release(housekeeping.round(), index);
+            GroupLog log = find(group);
+            if (log.release(housekeeping.round(), index)) {
+                housekeeping.tidy(log);
+            }
         } catch (Error e) {
             journal.abort();
             throw e;
@@ -314,22 +301,17 @@ public final class SharedLogStore implements LogStore {
             if (phase == SharedHousekeeping.Phase.WRITTEN && journal.makeRoom(0)) {
                 journal.recordSummary(housekeeping.round(), roundWeight);
                 housekeeping.recorded();
-            } else if (phase == SharedHousekeeping.Phase.IDLE && isRoundDue() && journal.makeRoom(0)) {
+            } else if (phase == SharedHousekeeping.Phase.IDLE
+                    && journal.weight() >= options.summaryBytes()
+                    && journal.makeRoom(0)) {
                 long index = journal.cut();
                 roundWeight = journal.weight();
-                releasedBytes = 0;
-                droppedAny = false;
                 housekeeping.begin(index);
             }
         } catch (Error e) {
             journal.abort();
             throw e;
         }
-    }
-
-    /** A round is also due if it frees disk space, since a host that is short of space takes no more writes. */
-    private boolean isRoundDue() {
-        return journal.weight() >= options.summaryBytes() || droppedAny || (releasedBytes > 0 && !wal.hasSpace());
     }
 
     private void syncAll() throws StorageException {

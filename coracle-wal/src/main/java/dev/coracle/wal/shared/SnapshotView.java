@@ -7,6 +7,7 @@ import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -25,15 +26,17 @@ final class SnapshotView implements SnapshotStore {
 
     @Override
     public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
-        if (!created) {
-            try {
+        Sink sink = files.create(group, metadata);
+        try {
+            if (!created) {
                 disk.createDurably(files.directory());
-            } catch (IOException e) {
-                throw failed("create", e);
+                created = true;
             }
-            created = true;
+            return sink;
+        } catch (IOException e) {
+            sink.close();
+            return new FailedSink(e);
         }
-        return files.create(group, metadata);
     }
 
     @Override
@@ -68,13 +71,23 @@ final class SnapshotView implements SnapshotStore {
         try {
             return created || disk.exists(files.directory());
         } catch (IOException e) {
-            throw failed("read", e);
+            throw new StorageException("cannot read " + files.directory() + " (" + e + "). Repair the disk", e);
         }
     }
 
-    private StorageException failed(String action, IOException cause) {
-        return new StorageException(
-                "cannot " + action + " " + files.directory() + " (" + cause + "). Check the disk and its free space",
-                cause);
+    /** Fails only its snapshot, as a full disk does. An exception from {@link #create} would stop the replica. */
+    private record FailedSink(IOException cause) implements Sink {
+        @Override
+        public OutputStream data() {
+            return OutputStream.nullOutputStream();
+        }
+
+        @Override
+        public void commit() throws IOException {
+            throw cause;
+        }
+
+        @Override
+        public void close() {}
     }
 }

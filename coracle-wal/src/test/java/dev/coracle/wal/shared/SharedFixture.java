@@ -34,7 +34,7 @@ final class SharedFixture {
     }
 
     Path fileOf(long group, long first) {
-        return new EntryFiles(disk, ROOT.resolve("groups"), 1).pathOf(group, first);
+        return new HostLayout(ROOT).entries(group, first);
     }
 
     void save(long group, SnapshotMetadata metadata) throws StorageException, IOException {

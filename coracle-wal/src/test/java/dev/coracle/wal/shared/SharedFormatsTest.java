@@ -13,7 +13,10 @@ import dev.coracle.raft.Entry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -57,22 +60,25 @@ final class SharedFormatsTest {
         fuzz("journal entry", journalEntry(), bytes -> JournalRecords.replay(bytes, new HashMap<>()));
     }
 
-    @Test
-    void summaries() throws IOException {
+    private static byte[] summary() throws IOException {
         Map<Long, GroupLog> groups = new HashMap<>();
         JournalRecords.replay(journalEntry(), groups);
-        GroupImage image = groups.values().iterator().next().copy();
+        GroupImage image = Objects.requireNonNull(groups.get(KEY)).copy();
         image.chain().adopt(List.of(new EntryFile(List.of(new EntryFile.Span(1, 2, 0, 73)))));
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Summary.write(out, List.of(image));
+        return out.toByteArray();
+    }
 
-        fuzz("summary", out.toByteArray(), bytes -> Summary.read(new ByteArrayInputStream(bytes)));
+    @Test
+    void summaries() throws IOException {
+        fuzz("summary", summary(), bytes -> Summary.read(new ByteArrayInputStream(bytes)));
     }
 
     @Test
     void entryFilesNeverYieldOtherEntries() throws IOException, StorageException {
         SharedFixture log = new SharedFixture(SharedFixture.TINY);
-        EntryFiles files = new EntryFiles(log.disk, SharedFixture.ROOT, 2_000);
+        EntryFiles files = new EntryFiles(log.disk, new HostLayout(SharedFixture.ROOT), 2_000);
         List<Entry> written = entries(1, 1, 3, 5);
         EntryFile.Span span = files.append(KEY, List.of(), written).get(0).spanOf(1);
         byte[] sound = Objects.requireNonNull(log.sim.durableBytes(files.pathOf(KEY, 1), 0, 2_000));
@@ -81,6 +87,31 @@ final class SharedFormatsTest {
                 "entry file",
                 sound,
                 bytes -> assertThat(EntryFiles.decode(KEY, span, bytes)).isEqualTo(written));
+    }
+
+    /** The bytes that the first version of each format wrote. They must stay readable. */
+    @Test
+    void theFixturesAreRead() throws IOException {
+        Map<Long, GroupLog> groups = new HashMap<>();
+        JournalRecords.replay(fixture("journal-entry"), groups);
+        GroupImage replayed = Objects.requireNonNull(groups.get(KEY)).copy();
+        GroupImage summarized =
+                Summary.read(new ByteArrayInputStream(fixture("summary"))).get(0);
+
+        for (GroupImage image : List.of(replayed, summarized)) {
+            assertThat(image.state()).isEqualTo(state(1, 2, 3));
+            assertThat(image.snapshots()).containsExactly(snapshot(1, 1));
+            assertThat(image.chain().tail()).endsWith(entry(1, 3, 3), entry(1, 4, 3));
+            assertThat(Objects.requireNonNull(image.received()).chain().tail()).containsExactly(entry(2, 10, 3));
+        }
+        EntryFile.Span span = summarized.chain().files().get(0).spanOf(1);
+        assertThat(EntryFiles.decode(KEY, span, fixture("entries"))).isEqualTo(entries(1, 1, 2, 3));
+    }
+
+    private static byte[] fixture(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(SharedFormatsTest.class.getResourceAsStream(name + "-1.hex"))) {
+            return HexFormat.of().parseHex(new String(in.readAllBytes(), StandardCharsets.US_ASCII).strip());
+        }
     }
 
     @Test

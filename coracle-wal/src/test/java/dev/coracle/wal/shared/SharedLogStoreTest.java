@@ -165,13 +165,10 @@ final class SharedLogStoreTest {
         assertThat(last).isBetween(12L, 20L);
 
         store = afterPowerCut();
-        AtomicBoolean woken = new AtomicBoolean();
-        store.onWriterWork(() -> woken.set(true));
         assertThat(store.makeRoom(OTHER, 500)).isFalse();
         for (int turns = 0; turns < 10; turns++) {
             log.turn(store);
         }
-        assertThat(woken).isTrue();
         assertThat(store.makeRoom(OTHER, 500)).isTrue();
     }
 
@@ -207,6 +204,33 @@ final class SharedLogStoreTest {
         log.settle(store);
         assertThat(log.sim.durableBytes(log.fileOf(GROUP, 1), 0, 1)).isNotEmpty();
         assertHolds(afterPowerCut(), GROUP, entries(1, 1, 10, 400));
+    }
+
+    @Test
+    void aReleaseFreesAFullDiskWithoutARound() throws StorageException, IOException {
+        SharedLogStore store = log.open();
+        log.summarize(store, GROUP);
+        log.save(GROUP, snapshot(10, 1));
+        store.appendSnapshot(GROUP, snapshot(10, 1));
+        store.append(OTHER, state(1, 0, 10), entries(1, 1, 10, 400));
+        store.sync();
+        log.sim.setCapacity(log.sim.usedBytes());
+        log.turn(store);
+        store.release(GROUP, 10);
+        log.turn(store);
+        assertThat(log.disk.exists(log.fileOf(GROUP, 1))).isFalse();
+
+        log.sim.setCapacity(Long.MAX_VALUE);
+        log.sim.kill();
+        assertThat(log.open().recoverGroup(GROUP).snapshot()).isEqualTo(snapshot(10, 1));
+    }
+
+    @Test
+    void aLostJournalIsRefusedBeforeAnyGroupHasFiles() throws StorageException {
+        log.open().close();
+        log.sim.remove(new HostLayout(SharedFixture.ROOT).journal());
+
+        assertThatThrownBy(log::open).hasMessageContaining("it has no segments");
     }
 
     enum Damage {
@@ -272,6 +296,10 @@ final class SharedLogStoreTest {
             }
         });
         log.summarize(store, GROUP);
+        assertThat(store.makeRoom(GROUP, 1))
+                .as("one error may be a passing one")
+                .isTrue();
+        log.summarize(store, OTHER);
         assertThatThrownBy(() -> store.makeRoom(GROUP, 1)).isInstanceOf(GroupStorageException.class);
         for (int i = 0; i < 8; i++) {
             log.summarize(store, OTHER);
@@ -301,6 +329,7 @@ final class SharedLogStoreTest {
         assertThatThrownBy(() -> store.append(OTHER, state(1, 0, 0), List.of()))
                 .isExactlyInstanceOf(StorageException.class);
         assertThat(store.hasSpace()).isFalse();
+        assertThatThrownBy(() -> log.turn(store)).hasCauseInstanceOf(StorageException.class);
     }
 
     @Test
