@@ -499,8 +499,20 @@ public final class RaftNode implements AutoCloseable {
         }
 
         @Override
-        protected int turn(long nowNanos) {
-            return agent.doWork(nowNanos);
+        protected int turn(long nowNanos) throws StorageException {
+            try {
+                return agent.doWork(nowNanos);
+            } catch (IllegalStateException e) {
+                if (e.getCause() instanceof StorageException failure) {
+                    throw failure;
+                }
+                throw e;
+            }
+        }
+
+        @Override
+        public long restNanos(long nowNanos) {
+            return agent.restNanos(nowNanos);
         }
 
         @Override
