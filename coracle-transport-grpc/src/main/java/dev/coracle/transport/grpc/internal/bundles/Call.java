@@ -20,6 +20,9 @@ final class Call extends CompletableFuture<byte[]> {
     private static final int WITHDRAWN = 2;
     private static final int ENDED = 3;
 
+    /** The cluster for which the request is meant, or 0 for any. Each group of a host has its own id. */
+    final long clusterId;
+
     final long deadlineNanos;
 
     /** The number of frames that the connection had received when the request was made. */
@@ -50,6 +53,7 @@ final class Call extends CompletableFuture<byte[]> {
         this.deadlineNanos = deadlineNanos;
         this.framesBefore = framesBefore;
         this.onEnd = onEnd;
+        clusterId = request.clusterId();
         maxBytes = maxBytes(request);
     }
 

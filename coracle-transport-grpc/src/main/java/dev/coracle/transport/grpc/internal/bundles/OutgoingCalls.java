@@ -105,6 +105,12 @@ public final class OutgoingCalls {
     /** Whether a thread is sending, or has been asked to. */
     private boolean sending;
 
+    /** The first cluster id for which the node has served a request, or 0. */
+    private long servedClusterId;
+
+    /** Whether the node has served a second cluster id, as only a host does. May be read without the lock. */
+    private volatile boolean servesManyGroups;
+
     private boolean closed;
     private boolean awaitsOverdue;
     private @Nullable DeadlineCheck nextCheck;
@@ -317,6 +323,9 @@ public final class OutgoingCalls {
                 if (call != null) {
                     call.replied = true;
                     calls[i] = call;
+                    if (reply.isOk()) {
+                        recordServed(call.clusterId);
+                    }
                 }
             }
         }
@@ -334,13 +343,22 @@ public final class OutgoingCalls {
         };
     }
 
+    private void recordServed(long clusterId) {
+        if (servedClusterId == 0) {
+            servedClusterId = clusterId;
+        } else if (clusterId != 0 && clusterId != servedClusterId && !servesManyGroups) {
+            servesManyGroups = true;
+        }
+    }
+
     private void complete(Call call, CallPart reply) {
         if (reply.isOk()) {
             call.complete(reply.payload());
             return;
         }
         CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
-        if (failure.isOtherCluster()) {
+        // A host refuses a group that it does not run in the same way, and its other groups still need the connection.
+        if (failure.isOtherCluster() && !servesManyGroups) {
             // The host name may resolve to another address by now.
             link.retire();
         }

@@ -37,6 +37,7 @@ class OutgoingCallsTest {
     private final Map<Integer, Long> numbers = new LinkedHashMap<>();
     private boolean ready = true;
     private boolean heapIsFull;
+    private boolean retired;
     private int ended;
     private int bundles;
     private int largestFrameBytes;
@@ -65,6 +66,7 @@ class OutgoingCallsTest {
 
                 @Override
                 public void retire() {
+                    retired = true;
                     if (heapIsFull) {
                         heapIsFull = false;
                         throw new OutOfMemoryError("thrown on purpose by a test");
@@ -328,6 +330,24 @@ class OutgoingCallsTest {
         String written = "0a19080710021a0573746f72652205080512010122050814120102" + "0a0b0808100222050805120103";
         assertThat(HexFormat.of().formatHex(Bundle.CODEC.encode(requests))).isEqualTo(written);
         assertThat(Bundle.CODEC.decode(HexFormat.of().parseHex(written))).isEqualTo(requests);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, true", "0, true", "8, false"})
+    void anUnknownClusterIdRetiresAConnectionUnlessItServesSeveralGroups(long secondClusterId, boolean retires) {
+        var unused = send(1);
+        answer(1);
+        unused = calls.add(new CallRequest(secondClusterId, 0, 2, Bytes.EMPTY), LONG_NANOS, true);
+        timers.pass(0);
+        answer(2);
+
+        CompletableFuture<byte[]> unknown = calls.add(new CallRequest(9, 0, 3, Bytes.EMPTY), LONG_NANOS, true);
+        timers.pass(0);
+        Status refusal = Status.FAILED_PRECONDITION.withDescription("cluster: it is 7 here, the caller has 9");
+        receive(CallPart.reply(numbers.get(3), refusal, true, null));
+
+        assertThat(failure(unknown).isOtherCluster()).isTrue();
+        assertThat(retired).isEqualTo(retires);
     }
 
     @Test
