@@ -7,6 +7,7 @@ import dev.coracle.internal.world.RealThreads;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
+import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.SnapshotStore;
@@ -89,6 +90,44 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         default Heap heap() {
             return Heap.UNKNOWN;
         }
+
+        /**
+         * Creates the pools on which all groups of a host run.
+         *
+         * @param name ends the names of the threads
+         * @param onError receives a failure that must stop the host, such as that of the shared log; it must not block
+         * @throws UnsupportedOperationException by default
+         */
+        default Pools share(String name, Clock clock, Consumer<Throwable> onError) {
+            throw new UnsupportedOperationException(getClass().getName() + " cannot run a host: implement share");
+        }
+    }
+
+    /** The few threads on which the groups of a host run. */
+    public interface Pools extends AutoCloseable {
+        /**
+         * Returns the threads for one group. Their workers can be used at once, and {@link Threads#run} after {@link #start}.
+         *
+         * @param group the group's name
+         * @param reserved whether the group gets an applier of its own, and threads that other groups cannot use up
+         */
+        Threads forGroup(String group, boolean reserved);
+
+        /**
+         * Starts to write the shared log, and to run its housekeeping. Called once.
+         *
+         * @param log its {@code sync} makes the writes of all groups durable
+         * @param onWriterWork sets the callback by which the log asks for a sync, or reports that it has room again
+         * @param flush sends the messages of all groups; it runs after each round of their event loops, and must not block
+         */
+        void start(LogStore log, Consumer<Runnable> onWriterWork, Runnable flush);
+
+        /**
+         * Stops using the log and the network. Called after all nodes have stopped, and before the log is closed. Workers and
+         * callbacks still run, and their threads end when they are idle.
+         */
+        @Override
+        void close();
     }
 
     /** Does one thing after the other. */
