@@ -1,0 +1,133 @@
+package dev.coracle.internal.catalogue;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.raft.ConfState;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class CatalogueTest {
+    private static final GroupTraits COUNTER = new GroupTraits("counter", "application", false);
+    private static final CatalogueCommand DECLARE = declare(
+            new Declaration("orders", 0, new GroupTraits("store", "store", true), 2),
+            new Declaration("carts", 2, COUNTER, 0));
+    private static final CatalogueCommand FORGET = new CatalogueCommand.Forget(List.of(3L));
+
+    private final Catalogue catalogue = new Catalogue();
+
+    private static CatalogueCommand declare(Declaration... declarations) {
+        return new CatalogueCommand.Declare(List.of(declarations), 7);
+    }
+
+    private void voters(Long... ids) {
+        catalogue.follow(new ConfState(List.of(ids), List.of(), List.of(), List.of(), false));
+    }
+
+    private CatalogueState sample() {
+        voters(1L, 2L, 3L);
+        assertEquals(Catalogue.ACCEPTED, catalogue.apply(DECLARE));
+        voters(1L, 2L, 4L);
+        catalogue.apply(FORGET);
+        return catalogue.state();
+    }
+
+    @Test
+    void repeatedCommandsChangeNothing() {
+        CatalogueState before = sample();
+        assertEquals(Catalogue.ACCEPTED, catalogue.apply(DECLARE));
+        assertEquals(Catalogue.ACCEPTED, catalogue.apply(FORGET));
+        assertEquals(before, catalogue.state());
+    }
+
+    @Test
+    void refusedDeclarationCreatesNothing() {
+        CatalogueState before = sample();
+        Map.of(
+                        new Declaration("carts", 3, COUNTER, 0), "is a set of 2 shards",
+                        new Declaration("carts", 0, COUNTER, 0), "declared as a single group",
+                        new Declaration("orders", 0, COUNTER, 0), "has the type \"store\"",
+                        new Declaration("carts", 2, new GroupTraits("counter", "store", false), 0), "as a store",
+                        new Declaration("carts", 2, new GroupTraits("counter", "application", true), 0), "on disk",
+                        new Declaration("new", 0, COUNTER, 0), "declared twice",
+                        new Declaration("many", 253, COUNTER, 0), "at most 256")
+                .forEach((declared, reason) -> {
+                    String result = catalogue.apply(declare(new Declaration("new", 0, COUNTER, 0), declared));
+                    assertTrue(result.contains(reason), result);
+                    assertEquals(before, catalogue.state());
+                });
+    }
+
+    @Test
+    void returningHostKeepsItsReplicaOrGetsANewMember() {
+        assertEquals(new ReplicaRow(3, 6, true), sample().group("carts/0").replicaOn(3));
+        voters(1L, 2L, 3L, 4L);
+        assertEquals(
+                new ReplicaRow(3, 6, false), catalogue.state().group("carts/0").replicaOn(3));
+        GroupRow orders = catalogue.state().group("orders");
+        assertEquals(new ReplicaRow(2L << 32 | 3, 13, false), orders.replicaOn(3));
+        assertEquals(List.of(1L, 2L, 3L), orders.firstMembers());
+    }
+
+    @Test
+    void firstAndSecondLeadersAreSpreadEvenly() {
+        voters(1L, 2L, 3L, 4L);
+        catalogue.apply(declare(new Declaration("carts", 240, COUNTER, 0)));
+        Map<List<Long>, Long> pairs = catalogue.state().groups().values().stream()
+                .collect(Collectors.groupingBy(row -> row.leaderOrder().subList(0, 2), Collectors.counting()));
+        assertEquals(12, pairs.size());
+        pairs.values().forEach(count -> assertEquals(20, count));
+    }
+
+    private static byte[] fixture(String name) throws IOException {
+        try (InputStream in = CatalogueTest.class.getResourceAsStream("/catalogue-1/" + name)) {
+            return in.readAllBytes();
+        }
+    }
+
+    @Test
+    void readsAndWritesItsFixtures() throws IOException {
+        Catalogue restored = new Catalogue();
+        restored.restore(new ByteArrayInputStream(fixture("snapshot")));
+        assertEquals(sample(), restored.state());
+        assertArrayEquals(fixture("snapshot"), restored.state().encode());
+        assertEquals(DECLARE, CatalogueCommand.CODEC.decode(fixture("declare")));
+        assertEquals(FORGET, CatalogueCommand.CODEC.decode(fixture("forget")));
+    }
+
+    @Test
+    void mutatedBytesAreReadOrRefused() {
+        Mutations mutations = new Mutations("the catalogue", 1);
+        mutations.read(sample().encode(), 3_000, 1 << 20, bytes -> {
+            try {
+                CatalogueState read = CatalogueState.decode(bytes);
+                assertEquals(read, CatalogueState.decode(read.encode()));
+                return true;
+            } catch (MalformedException e) {
+                return false;
+            }
+        });
+        for (CatalogueCommand command : List.of(DECLARE, FORGET)) {
+            mutations.read(CatalogueCommand.CODEC.encode(command), 3_000, 1 << 22, bytes -> {
+                CatalogueCommand read;
+                try {
+                    read = CatalogueCommand.CODEC.decode(bytes);
+                } catch (IllegalArgumentException e) {
+                    return false;
+                }
+                assertTrue(Arrays.equals(bytes, CatalogueCommand.CODEC.encode(read)));
+                catalogue.apply(read);
+                return true;
+            });
+        }
+    }
+}
