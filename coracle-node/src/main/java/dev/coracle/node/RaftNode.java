@@ -1,7 +1,9 @@
 package dev.coracle.node;
 
+import java.util.Queue;
+import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.apply.Applier;
-import dev.coracle.node.internal.apply.ApplierQueue;
 import dev.coracle.node.internal.base.CoreEventForwarder;
 import dev.coracle.node.internal.base.Failures;
 import dev.coracle.node.internal.base.Lifecycle;
@@ -58,6 +60,7 @@ public final class RaftNode implements AutoCloseable {
     private final ConfChangeCodec codec;
     private final boolean supportsConfChangeV2;
     private final Lifecycle lifecycle;
+    private final Shares shares;
     private final RequestQueue requests;
     private final Inbox inbox;
     private final Loop loop;
@@ -104,13 +107,14 @@ public final class RaftNode implements AutoCloseable {
         this.codec = codec;
         supportsConfChangeV2 = transport.takesNewerChanges();
         lifecycle = new Lifecycle(settings.id);
-        requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, lifecycle);
-        inbox = new Inbox(settings, lifecycle);
+        shares = new Shares(settings, this::wakeLoop);
+        requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, shares.requests, lifecycle);
+        inbox = new Inbox(settings, shares.incoming, lifecycle);
 
         var fetches = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
         var fetched = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
         entryReader = new EntryReader(settings, log, fetches, fetched, lifecycle, this::wakeLoop);
-        StoredLog stored = Recovery.recover(settings, log, fetches, entryReader::wake, lifecycle);
+        StoredLog stored = Recovery.recover(settings, log, fetches, entryReader::wake, shares, lifecycle);
         SnapshotCleanup cleanup = new SnapshotCleanup(settings);
         try {
             cleanup.recover(snapshots, settings.group, stored);
@@ -122,10 +126,10 @@ public final class RaftNode implements AutoCloseable {
             core.bootstrap(settings.bootstrap);
         }
 
-        var writes = new SpscAtomicArrayQueue<WriteWork>(settings.maxOutstandingWrites + 1);
-        var written = new SpscAtomicArrayQueue<WriteWork>(settings.maxOutstandingWrites + 1);
-        var work = new SpscAtomicArrayQueue<ApplyWork>(ApplierQueue.CAPACITY);
-        var done = new SpscAtomicArrayQueue<ApplyWork>(ApplierQueue.CAPACITY);
+        Queue<WriteWork> writes = Queues.ofWork();
+        Queue<WriteWork> written = Queues.ofWork();
+        Queue<ApplyWork> work = Queues.ofWork();
+        Queue<ApplyWork> done = Queues.ofWork();
         var snapshotWork = new SpscAtomicArrayQueue<SnapshotWork>(8);
         var snapshotResults = new SpscAtomicArrayQueue<SnapshotWork.Result>(4);
         AtomicLong releasableIndex = new AtomicLong();
@@ -161,6 +165,7 @@ public final class RaftNode implements AutoCloseable {
                 channels,
                 applier.activity(),
                 cleanup,
+                shares,
                 lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);
@@ -485,6 +490,7 @@ public final class RaftNode implements AutoCloseable {
     @Override
     public void close() {
         lifecycle.stop();
+        shares.close();
         loop.wake();
         snapshotWriter.wake();
     }

@@ -15,7 +15,7 @@ public final class SharedLimits {
     final Budgets budgets;
 
     /**
-     * Creates the limits for a heap. A limit is raised if it cannot hold 16 of the largest proposals.
+     * Creates the limits for a heap. The limits for requests and for committed entries are raised if they cannot hold 16 of the largest proposals.
      *
      * @param heapBytes the size of the heap, or 0 if it is not known
      * @param maxPendingBytes the total size of the unfinished requests of all nodes

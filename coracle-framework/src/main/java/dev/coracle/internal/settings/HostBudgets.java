@@ -37,14 +37,12 @@ public final class HostBudgets {
 
     /** Returns the budgets for a replica of the group with this id. They serve for any number of its starts. */
     public GroupBudgets forGroup(long groupId) {
-        // A mixed id, because the ids of groups may all be even, for example.
-        int rotation = groupId == 0 ? 0 : new SplittableRandom(groupId).nextInt(Integer.MAX_VALUE);
         double slot = new SplittableRandom(seed + groupId).nextInt(PHASES);
         double phase = (new SplittableRandom(seed).nextDouble() + slot) / PHASES;
         return new GroupBudgets() {
             @Override
             public void configure(NodeConfig.Builder node) {
-                node.sharedLimits(limits).failoverRotation(rotation).tickPhase(phase);
+                node.sharedLimits(limits).failoverRotation((int) groupId).tickPhase(phase);
             }
 
             @Override

@@ -22,6 +22,8 @@ public final class HashChain {
     /** The number of recent indexes whose hashes are kept, at eight bytes each. */
     static final int HISTORY_SIZE = 8_192;
 
+    private static final int INITIAL_HISTORY_SIZE = 64;
+
     private static final int ENTRY = 1;
     private static final int CONFIGURATION = 2;
     private static final int UNCERTAIN_ENTRY = 3;
@@ -55,8 +57,11 @@ public final class HashChain {
     private final CRC32C checksum = new CRC32C();
     private final ByteBuffer header = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + 1);
 
-    /** A ring buffer. Each slot holds the low 32 bits of an index in its upper half, and the hash in its lower half. */
-    private final AtomicLongArray recent = new AtomicLongArray(HISTORY_SIZE);
+    /**
+     * A ring buffer. Each slot holds the low 32 bits of an index in its upper half, and the hash in its lower half. Below
+     * {@link #HISTORY_SIZE} slots, it is replaced by a larger one before a slot would be overwritten.
+     */
+    private volatile AtomicLongArray recent = new AtomicLongArray(INITIAL_HISTORY_SIZE);
 
     /** The latest hash. Written before {@link #index}, which publishes it. */
     private int hash;
@@ -128,7 +133,22 @@ public final class HashChain {
         checksum.update(header.array());
         checksum.update(data);
         hash = (int) checksum.getValue();
+        while (recent.length() < HISTORY_SIZE && newIndex - first.index >= recent.length()) {
+            grow();
+        }
         publish(newIndex);
+    }
+
+    private void grow() {
+        AtomicLongArray larger = new AtomicLongArray(2 * recent.length());
+        for (long i = first.index; i <= index(); i++) {
+            larger.setPlain(position(larger, i), recent.getPlain(position(recent, i)));
+        }
+        recent = larger;
+    }
+
+    private static int position(AtomicLongArray ring, long index) {
+        return (int) index & (ring.length() - 1);
     }
 
     /**
@@ -143,7 +163,8 @@ public final class HashChain {
     }
 
     private void publish(long newIndex) {
-        recent.setRelease((int) (newIndex % HISTORY_SIZE), slot(newIndex, hash));
+        AtomicLongArray ring = recent;
+        ring.setRelease(position(ring, newIndex), slot(newIndex, hash));
         index.setRelease(newIndex);
     }
 
@@ -158,12 +179,11 @@ public final class HashChain {
 
     /** Continues from a snapshot's or the leader's hash. Applier thread only. */
     void restore(Point point) {
+        AtomicLongArray empty = new AtomicLongArray(INITIAL_HISTORY_SIZE);
         restoreSequence.incrementAndGet();
         watchedIndex.set(Long.MAX_VALUE);
         watchedPoint = null;
-        for (int i = 0; i < HISTORY_SIZE; i++) {
-            recent.set(i, 0);
-        }
+        recent = empty;
         hash = point.hash;
         publish(point.index);
         first = point;
@@ -188,8 +208,9 @@ public final class HashChain {
         if (found != null && found.index == target) {
             return found;
         }
+        AtomicLongArray ring = recent;
         for (long i = target; i >= Math.max(begin.index, end - HISTORY_SIZE + 1) && i > 0; i--) {
-            long slot = recent.getAcquire((int) (i % HISTORY_SIZE));
+            long slot = ring.getAcquire(position(ring, i));
             if ((int) (slot >>> 32) == (int) i) {
                 // This slot, or one between it and the target, may have been overwritten concurrently.
                 boolean valid = restoreSequence.get() == sequence && i > index() - HISTORY_SIZE;

@@ -44,8 +44,11 @@ public final class ByteBudget {
      *
      * @param wake tells the owner to call {@link Share#takeOrWait} again; any thread may run it, and it must not block
      */
-    public synchronized Share open(long largestItemBytes, Runnable wake) {
-        size = Math.max(size, MIN_ITEMS * largestItemBytes);
+    public Share open(long largestItemBytes, Runnable wake) {
+        synchronized (this) {
+            size = Math.max(size, MIN_ITEMS * largestItemBytes);
+        }
+        serveWaiting();
         return new Share(this, wake);
     }
 
@@ -56,6 +59,10 @@ public final class ByteBudget {
 
     private synchronized long limit(Share share) {
         return Math.max(GUARANTEED_BYTES, (size - used + share.held) / 4);
+    }
+
+    private synchronized long room(Share share) {
+        return Math.max(0, limit(share) - share.held + share.reserved);
     }
 
     private synchronized boolean tryTake(Share share, long bytes) {
@@ -177,6 +184,11 @@ public final class ByteBudget {
         /** Returns how many bytes this share may hold at present, including those that it holds. */
         public long limit() {
             return budget == null ? Long.MAX_VALUE : budget.limit(this);
+        }
+
+        /** Returns how many more bytes this share may take at present. */
+        public long room() {
+            return budget == null ? Long.MAX_VALUE : budget.room(this);
         }
 
         /** Takes the bytes if there is room, and returns whether it did. */

@@ -20,7 +20,7 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BiFunction;
-import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,8 +42,8 @@ public final class Applier extends ApplicationAgent {
     private final SnapshotStore snapshots;
     private final StorageObserver observer;
     private final Clock clock;
-    private final SpscAtomicArrayQueue<ApplyWork> work;
-    private final SpscAtomicArrayQueue<ApplyWork> finished;
+    private final Queue<ApplyWork> work;
+    private final Queue<ApplyWork> finished;
     private final Runnable wakeLoop;
     /** Creates the {@code RestoreException} for a snapshot that cannot be restored; its constructor is not public. */
     private final BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure;
@@ -66,8 +66,8 @@ public final class Applier extends ApplicationAgent {
             NodeSettings settings,
             StateMachine stateMachine,
             SnapshotStore snapshots,
-            SpscAtomicArrayQueue<ApplyWork> work,
-            SpscAtomicArrayQueue<ApplyWork> finished,
+            Queue<ApplyWork> work,
+            Queue<ApplyWork> finished,
             Lifecycle lifecycle,
             Runnable wakeLoop,
             BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure) {

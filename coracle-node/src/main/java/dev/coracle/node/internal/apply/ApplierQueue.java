@@ -6,7 +6,7 @@ import dev.coracle.node.internal.work.Channels;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayDeque;
-import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +18,10 @@ public final class ApplierQueue {
      * The maximum number of work items handed to the applier at once. Further items wait in a backlog, which cannot
      * grow without bound because the node limits its unapplied entries and unfinished requests.
      */
-    public static final int CAPACITY = 1024;
+    static final int CAPACITY = 1024;
 
-    private final SpscAtomicArrayQueue<ApplyWork> work;
-    private final SpscAtomicArrayQueue<ApplyWork> done;
+    private final Queue<ApplyWork> work;
+    private final Queue<ApplyWork> done;
     private final Runnable wakeApplier;
 
     /** The tasks that have not yet been handed to the state machine's thread, oldest first. */
@@ -38,7 +38,7 @@ public final class ApplierQueue {
 
     /**
      * The number of tasks that were handed to the state machine's thread and have not come back. It is at most
-     * {@link #CAPACITY}, so the queues to and from that thread never overflow.
+     * {@link #CAPACITY}, which bounds the queues to and from that thread.
      */
     private int outstanding;
 
@@ -109,6 +109,11 @@ public final class ApplierQueue {
         if (fed) {
             wakeApplier.run();
         }
+    }
+
+    /** Drops the tasks that were not handed over, because the node has stopped. */
+    public void clear() {
+        backlog.clear();
     }
 
     /** Returns the next task that the state machine's thread has finished, or null if there is none. */

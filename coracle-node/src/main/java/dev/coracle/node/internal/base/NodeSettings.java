@@ -81,6 +81,11 @@ public final class NodeSettings implements Cloneable {
 
     public HeartbeatNotes heartbeatNotes = HeartbeatNotes.NONE;
 
+    /** Returns the most that one request or entry counts against a limit. */
+    public long largestEntryBytes() {
+        return (long) maxProposalBytes + REQUEST_OVERHEAD_BYTES;
+    }
+
     /** Returns a copy that later changes by the builder do not affect. */
     public NodeSettings copy() {
         try {
@@ -116,7 +121,7 @@ public final class NodeSettings implements Cloneable {
                 maxInflightBytes,
                 "must be at least maxSizePerMessage " + maxSizePerMessage);
         rule(
-                maxPendingBytes >= (long) maxProposalBytes + REQUEST_OVERHEAD_BYTES,
+                maxPendingBytes >= largestEntryBytes(),
                 "maxPendingBytes",
                 maxPendingBytes,
                 "must be at least maxProposalBytes " + maxProposalBytes + " and " + REQUEST_OVERHEAD_BYTES);

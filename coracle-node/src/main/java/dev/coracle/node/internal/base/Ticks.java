@@ -1,5 +1,7 @@
 package dev.coracle.node.internal.base;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Converts elapsed time into ticks, the time unit of the Raft core. Used only by the node's event loop.
  *
@@ -9,6 +11,7 @@ package dev.coracle.node.internal.base;
 public final class Ticks {
     private final long tickNanos;
     private final int electionTicks;
+    private final @Nullable Double phase;
 
     /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
     private boolean started;
@@ -22,6 +25,7 @@ public final class Ticks {
     public Ticks(NodeSettings settings) {
         tickNanos = settings.tickNanos;
         electionTicks = settings.electionTicks;
+        phase = settings.tickPhase;
     }
 
     /** Returns the number of ticks counted so far. */
@@ -36,7 +40,10 @@ public final class Ticks {
     public int takeDue(long nowNanos) {
         if (!started) {
             started = true;
-            upToNanos = nowNanos;
+            // Counting starts at the next moment of the phase. The last one would cut the first tick short, and with it
+            // the time for which a restarted node withholds its vote.
+            upToNanos =
+                    phase == null ? nowNanos : nowNanos + Math.floorMod((long) (phase * tickNanos) - nowNanos, tickNanos);
         }
         long due = (nowNanos - upToNanos) / tickNanos;
         if (due <= 0) {
@@ -44,6 +51,16 @@ public final class Ticks {
         }
         upToNanos += due * tickNanos;
         return (int) Math.min(due, electionTicks);
+    }
+
+    /** Tells whether the ticks fall at given moments, at which the event loop must ask to be run. */
+    public boolean havePhase() {
+        return phase != null;
+    }
+
+    /** Returns the time until the next tick is due. */
+    public long restNanos(long nowNanos) {
+        return started ? Math.max(0, upToNanos + tickNanos - nowNanos) : 0;
     }
 
     /** Counts one tick. */

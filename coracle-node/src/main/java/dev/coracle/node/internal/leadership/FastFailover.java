@@ -20,11 +20,12 @@ import java.util.stream.Stream;
  *
  * <p>The failover runs in time slots, each a small fraction of an election timeout. After one slot without a message
  * from the leader, a follower forgets the leader, and so starts to grant pre-votes. Each voter then campaigns in its
- * own slot, in the order of ids. There are several such rounds, since the voter with the newest log may have campaigned
+ * own slot, in the order of ids, which
+ * each group of a host rotates differently. There are several such rounds, since the voter with the newest log may have campaigned
  * before the others had forgotten the leader.
  *
- * <p>If messages take longer than a slot, campaigns overlap. So a voter that grants a pre-vote to a candidate with a
- * lower id gives up its own campaign. If no leader results, the normal election timeout applies.
+ * <p>If messages take longer than a slot, campaigns overlap. So a voter that grants a pre-vote to a candidate that comes
+ * before it gives up its own campaign. If no leader results, the normal election timeout applies.
  */
 public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
@@ -46,6 +47,7 @@ public final class FastFailover {
 
     private final long id;
     private final boolean enabled;
+    private final int rotation;
     private final long slotNanos;
     private final RawNode core;
     private final NodeState nodeState;
@@ -59,6 +61,9 @@ public final class FastFailover {
     private long refusedNanos;
     private long dueNanos;
     private int campaigns;
+
+    /** The id at which the rotated order begins. An id is lower than another if it follows this one more closely. */
+    private long firstId;
 
     /**
      * Whether this node has given up its campaign in favour of a candidate with a lower id. The flag is set when that
@@ -75,6 +80,7 @@ public final class FastFailover {
         this.id = settings.id;
         this.enabled = settings.fastFailover && settings.preVote && settings.checkQuorum;
         this.slotNanos = Math.max(1, settings.tickNanos * settings.electionTicks / SLOTS_PER_ELECTION_TIMEOUT);
+        this.rotation = settings.failoverRotation;
         this.core = core;
         this.nodeState = nodeState;
         this.promise = promise;
@@ -127,7 +133,7 @@ public final class FastFailover {
     }
 
     private boolean isLower(long other) {
-        return Long.compareUnsigned(other, id) < 0;
+        return Long.compareUnsigned(other - firstId, id - firstId) < 0;
     }
 
     /**
@@ -172,7 +178,9 @@ public final class FastFailover {
                 .toList();
         if (candidates.contains(id)) {
             state = State.CAMPAIGNING;
-            dueNanos = nowNanos + (1 + candidates.indexOf(id)) * slotNanos;
+            int first = Math.floorMod(rotation, candidates.size());
+            firstId = first == 0 ? 0 : candidates.get(first);
+            dueNanos = nowNanos + (1L + Math.floorMod(candidates.indexOf(id) - first, candidates.size())) * slotNanos;
             roundNanos = (1 + candidates.size()) * slotNanos;
         }
     }

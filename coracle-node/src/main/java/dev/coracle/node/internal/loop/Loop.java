@@ -1,5 +1,7 @@
 package dev.coracle.node.internal.loop;
 
+import dev.coracle.node.internal.storage.UnwrittenEntries;
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.SnapshotStore;
@@ -76,11 +78,16 @@ public final class Loop extends NodeAgent {
     private final RawNode core;
     private final StoredLog log;
     private final Channels channels;
+    private final Inbox inbox;
+    private final Shares shares;
+    private final long tickNanos;
 
     private final NodeState nodeState;
     private final Ticks ticks;
 
     private final OutstandingWrites writes;
+    private final UnwrittenEntries unwritten;
+    private final PendingProposals proposals;
     private final ApplierQueue applier;
     private final OpenRequests openRequests;
 
@@ -126,6 +133,7 @@ public final class Loop extends NodeAgent {
             Channels channels,
             ApplierActivity activity,
             SnapshotCleanup cleanup,
+            Shares shares,
             Lifecycle lifecycle) {
         super("loop", lifecycle);
         this.id = settings.id;
@@ -134,6 +142,9 @@ public final class Loop extends NodeAgent {
         this.core = core;
         this.log = log;
         this.channels = channels;
+        this.inbox = inbox;
+        this.shares = shares;
+        this.tickNanos = settings.tickNanos;
         HardState hardState = log.recoveredState();
         SnapshotMetadata recovered = log.snapshotMetadata();
 
@@ -142,6 +153,7 @@ public final class Loop extends NodeAgent {
         openRequests = new OpenRequests(settings, nodeState, requestQueue);
         writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
         var committed = new CommittedEntries(writes, settings.durableCommits);
+        unwritten = new UnwrittenEntries(shares, writes);
         applier = new ApplierQueue(channels);
         readsAtIndex = new ReadsAtIndex(applier);
 
@@ -178,8 +190,8 @@ public final class Loop extends NodeAgent {
                 cleanup,
                 compaction);
 
-        var proposals = new PendingProposals(openRequests::failLost);
-        var proposer = new Proposer(settings, core, store, openRequests, proposals);
+        proposals = new PendingProposals(openRequests::failLost);
+        var proposer = new Proposer(settings, core, store, openRequests, proposals, unwritten);
         batchingDelay = new BatchingDelay();
         commits = new CommitHandler(
                 settings,
@@ -205,6 +217,7 @@ public final class Loop extends NodeAgent {
                 nodeState,
                 writes,
                 committed,
+                log.lent(),
                 cleanup,
                 reads,
                 promise,
@@ -250,8 +263,13 @@ public final class Loop extends NodeAgent {
             // must not keep the event loop's thread awake.
             return Long.MAX_VALUE;
         }
-        return Math.min(
+        long rest = Math.min(
                 outbox.restNanos(nowNanos), Math.min(batchingDelay.restNanos(nowNanos), failover.restNanos(nowNanos)));
+        if (!ticks.havePhase()) {
+            return rest;
+        }
+        // A due tick is not taken while the queue of disk writes is full.
+        return openRequests.restNanos(nowNanos, Math.min(rest, writes.hasRoom() ? ticks.restNanos(nowNanos) : tickNanos));
     }
 
     /**
@@ -267,6 +285,7 @@ public final class Loop extends NodeAgent {
         // While the queue of disk writes is full, the Raft core's output cannot be handled, so the core gets no input
         // either. The node acts like a paused process, and catches up on the ticks when it continues.
         boolean room = writes.hasRoom();
+        long tickBefore = ticks.now();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
@@ -275,6 +294,8 @@ public final class Loop extends NodeAgent {
         // full, since its expired timer would otherwise keep this thread spinning. A full queue does no harm here: fast
         // failover only starts a pre-vote, and a pre-vote writes nothing.
         failover.advance(nowNanos);
+        unwritten.releaseWritten();
+        log.lent().retry(nodeState.applied(), core);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);
         snapshots.startDueWork(nowNanos);
@@ -293,10 +314,21 @@ public final class Loop extends NodeAgent {
         }
         outbox.flush();
         openRequests.endTurn(nowNanos);
+        unwritten.endTurn(inbox.takePolledBytes());
+        if (shares.areLimited() && ticks.now() != tickBefore) {
+            returnUnusedMemory();
+        }
         readiness.update();
         peers.update();
         nodeState.publish();
         return work;
+    }
+
+    /** Gives back what the node holds of its host's budgets, or keeps in memory outside them, without needing it. */
+    private void returnUnusedMemory() {
+        shares.releaseReserved();
+        proposals.dropEnded();
+        compaction.shrinkCache(nodeState.applied());
     }
 
     // ---- results of the background workers
@@ -392,6 +424,7 @@ public final class Loop extends NodeAgent {
             peers.tick();
             health.tick();
             commitStalls.tick();
+            log.lent().tick(this::onSilentFollower);
             electionPolicy.tick();
             if (nodeState.isLeader() || !writes.diskHangs()) {
                 // A follower with a hung disk gets no ticks: it would campaign, but could not persist its own vote.
@@ -412,6 +445,12 @@ public final class Loop extends NodeAgent {
         reads.dropEnded();
         statusReporter.sample(nowNanos);
         return due;
+    }
+
+    /** Stops reading entries for a follower until it answers a heartbeat, so that it leaves the budget to others. */
+    private void onSilentFollower(long follower) {
+        log.dropFetched(follower);
+        core.reportUnreachable(follower);
     }
 
     // ---- output of the Raft core
@@ -482,10 +521,15 @@ public final class Loop extends NodeAgent {
         return message instanceof Message.ReadIndex && message.from() != id;
     }
 
-    /** Fails all unfinished requests, and closes any view of the state machine that was captured for a snapshot. */
+    /** Fails all unfinished requests, frees their memory, and closes any view of the state machine that was captured for a snapshot. */
     @Override
     protected int afterStop() {
+        shares.close();
+        log.clear();
+        inbox.clear();
+        applier.clear();
         int count = requestIntake.failAll(lifecycle.stoppedFailure());
+        proposals.dropEnded();
         ApplyWork done = applier.takeDone();
         while (done != null) {
             if (done instanceof ApplyWork.Pin pin && pin.pinned != null) {

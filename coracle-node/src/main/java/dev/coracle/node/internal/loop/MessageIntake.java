@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.loop;
 
+import dev.coracle.node.internal.storage.LentEntries;
 import dev.coracle.node.internal.base.Logging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
@@ -40,6 +41,7 @@ final class MessageIntake {
     private final NodeState nodeState;
     private final OutstandingWrites writes;
     private final CommittedEntries committed;
+    private final LentEntries lent;
     private final SnapshotCleanup cleanup;
     private final LinearizableReads reads;
     private final NoVotePromise promise;
@@ -57,6 +59,7 @@ final class MessageIntake {
             NodeState nodeState,
             OutstandingWrites writes,
             CommittedEntries committed,
+            LentEntries lent,
             SnapshotCleanup cleanup,
             LinearizableReads reads,
             NoVotePromise promise,
@@ -72,6 +75,7 @@ final class MessageIntake {
         this.nodeState = nodeState;
         this.writes = writes;
         this.committed = committed;
+        this.lent = lent;
         this.cleanup = cleanup;
         this.reads = reads;
         this.promise = promise;
@@ -93,6 +97,7 @@ final class MessageIntake {
             }
             count++;
             peers.received(message, nowNanos);
+            lent.received(message);
             // While too many disk writes are unfinished, drop appends. Waiting for the disk would also block the
             // heartbeats that arrive after them. Dropping is safe, because the leader sends the entries again.
             boolean diskBusy = message instanceof Message.Append && !writes.hasRoomForEntries();

@@ -1,5 +1,8 @@
 package dev.coracle.node.internal.message;
 
+import java.util.Queue;
+import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.node.HeartbeatNotes;
 import dev.coracle.node.Transport;
 import dev.coracle.node.internal.base.Lifecycle;
@@ -36,6 +39,9 @@ public final class Inbox implements Transport.Inbound {
      */
     private static final int MAX_SNAPSHOTS = 64;
 
+    /** Up to this many queued messages, one without entries is accepted even if the host's budget has no room. */
+    private static final int GUARANTEED_MESSAGES = 256;
+
     /**
      * An {@code InstallSnapshot} message whose snapshot data the transport has already stored. If {@code refused} is
      * true, the message is invalid: the Raft core must not see it, and the data must be deleted.
@@ -46,7 +52,11 @@ public final class Inbox implements Transport.Inbound {
     private final long id;
     private final long maxBytes;
     private final Lifecycle lifecycle;
-    private final MpscAtomicArrayQueue<Message> messages;
+    private final Queue<Message> messages;
+    private final ByteBudget.Share share;
+
+    /** The size of the messages with entries that were polled since {@link #takePolledBytes}. */
+    private long polledBytes;
 
     /**
      * The received {@code InstallSnapshot} messages. They have their own queue, so that a full queue of ordinary
@@ -77,12 +87,13 @@ public final class Inbox implements Transport.Inbound {
     private volatile Runnable wakeUp = () -> {};
     private volatile Runnable help = () -> {};
 
-    public Inbox(NodeSettings settings, Lifecycle lifecycle) {
+    public Inbox(NodeSettings settings, ByteBudget.Share share, Lifecycle lifecycle) {
+        this.share = share;
         this.group = settings.group;
         this.id = settings.id;
         this.maxBytes = settings.maxInboundBytes;
         this.lifecycle = lifecycle;
-        this.messages = new MpscAtomicArrayQueue<>(settings.inboundCapacity);
+        this.messages = Queues.bounded(settings.inboundCapacity);
     }
 
     public void onWork(Runnable newWakeUp, Runnable newHelp) {
@@ -129,12 +140,25 @@ public final class Inbox implements Transport.Inbound {
         if (bytes.get() != 0 && bytes.get() + size > maxBytes) {
             return false;
         }
-        bytes.addAndGet(size);
-        if (!messages.offer(message)) {
-            bytes.addAndGet(-size);
-            return false;
+        if (!share.tryTake(size)) {
+            if (!message.entries().isEmpty() || messages.size() >= GUARANTEED_MESSAGES) {
+                // Drop it, since a pause would hold up the heartbeats behind it. The leader sends entries again.
+                return true;
+            }
+            share.take(size);
         }
-        return true;
+        bytes.addAndGet(size);
+        boolean queued = false;
+        try {
+            queued = messages.offer(message);
+        } finally {
+            // The queue allocates when it grows, so it may throw.
+            if (!queued) {
+                bytes.addAndGet(-size);
+                share.release(size);
+            }
+        }
+        return queued;
     }
 
     @Override
@@ -184,9 +208,30 @@ public final class Inbox implements Transport.Inbound {
     public Message poll() {
         Message message = messages.poll();
         if (message != null) {
-            bytes.addAndGet(-size(message));
+            int size = size(message);
+            bytes.addAndGet(-size);
+            if (message.entries().isEmpty()) {
+                share.release(size);
+            } else {
+                polledBytes += size;
+            }
         }
         return message;
+    }
+
+    /**
+     * Returns what the polled entries still hold of the host's budget. The caller releases it once they are written.
+     * Only the event loop calls this.
+     */
+    public long takePolledBytes() {
+        long polled = polledBytes;
+        polledBytes = 0;
+        return polled;
+    }
+
+    /** Drops the queued messages, because the node has stopped. Only the event loop calls this. */
+    public void clear() {
+        messages.clear();
     }
 
     /** Removes and returns the next received snapshot, or null if there is none. Only the event loop calls this. */

@@ -90,6 +90,17 @@ public final class PendingProposals {
         }
     }
 
+    /**
+     * Forgets the requests that have timed out. They count against no limit any more, but would keep their commands in
+     * memory for as long as the state machine hangs.
+     */
+    public void dropEnded() {
+        if (size() > 0) {
+            current.removeIf(request -> !request.isOpen());
+            overtaken.removeIf(request -> !request.isOpen());
+        }
+    }
+
     private boolean matches(Request.Replicated<?> request, long term) {
         if (request.term() == term) {
             return true;

@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.propose;
 
+import dev.coracle.node.internal.storage.UnwrittenEntries;
 import dev.coracle.node.Failure;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.internal.base.Failures;
@@ -24,6 +25,7 @@ public final class Proposer {
     private final LogStore store;
     private final OpenRequests openRequests;
     private final PendingProposals pending;
+    private final UnwrittenEntries unwritten;
 
     /**
      * The entries of the next batch to propose. {@code batchRequests} holds their requests in the same order, and
@@ -40,7 +42,8 @@ public final class Proposer {
      * @param pending receives each request once its entry is in the log
      */
     public Proposer(
-            NodeSettings settings, RawNode core, LogStore store, OpenRequests openRequests, PendingProposals pending) {
+            NodeSettings settings, RawNode core, LogStore store, OpenRequests openRequests, PendingProposals pending, UnwrittenEntries unwritten) {
+        this.unwritten = unwritten;
         this.settings = settings;
         this.core = core;
         this.store = store;
@@ -61,7 +64,11 @@ public final class Proposer {
         int limit = hasRoom || !isLeader ? openRequests.waiting().size() : 0;
         int count = 0;
         while (count < limit && batchBytes < settings.maxSizePerMessage) {
-            Request.Replicated<?> request = openRequests.waiting().removeFirst();
+            Request.Replicated<?> request = openRequests.waiting().getFirst();
+            if (isLeader && request.isOpen() && !unwritten.tryPropose(request.sizeBytes)) {
+                break;
+            }
+            openRequests.waiting().removeFirst();
             count++;
             if (!request.isOpen()) {
                 continue;

@@ -7,27 +7,35 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A timing wheel that holds unfinished requests by deadline. Each bucket is a linked list for one slice of time, and is
- * reused in every revolution. Adding and removing take constant time and allocate nothing. A deadline is noticed at
+ * reused in every revolution. Adding and removing take constant time and allocate only a bucket that is new. A deadline is noticed at
  * most one slice late.
  */
 final class DeadlineWheel {
     private static final int BUCKETS = 1024;
 
     private final long sliceNanos;
-    private final Anchor[] buckets = new Anchor[BUCKETS];
+    
+    /** Empty until the first request. A bucket is created when it is first used. */
+    private @Nullable Anchor[] buckets = {};
+
     private long lastSlice;
     private boolean started;
 
     DeadlineWheel(long sliceNanos) {
         this.sliceNanos = sliceNanos;
-        for (int i = 0; i < BUCKETS; i++) {
-            buckets[i] = new Anchor();
-        }
     }
 
     /** Adds a request, which must not be in the wheel already. */
     void add(Request<?> request) {
-        Request<?> anchor = buckets[bucket(Math.floorDiv(request.deadlineNanos, sliceNanos))];
+        if (buckets.length == 0) {
+            buckets = new Anchor[BUCKETS];
+        }
+        int bucket = bucket(Math.floorDiv(request.deadlineNanos, sliceNanos));
+        Anchor anchor = buckets[bucket];
+        if (anchor == null) {
+            anchor = new Anchor();
+            buckets[bucket] = anchor;
+        }
         Request<?> last = anchor.previous;
         request.previous = last;
         request.next = anchor;
@@ -70,6 +78,25 @@ final class DeadlineWheel {
         lastSlice = slice;
     }
 
+    /** Returns the time until {@link #expire} may find a request, or {@code maxNanos} if that is less. */
+    long restNanos(long nowNanos, long maxNanos) {
+        for (long slice = lastSlice; slice - lastSlice < BUCKETS; slice++) {
+            long rest = (slice + 1) * sliceNanos - nowNanos;
+            if (rest >= maxNanos || !started) {
+                break;
+            }
+            if (first(bucket(slice)) != null) {
+                return Math.max(0, rest);
+            }
+        }
+        return maxNanos;
+    }
+
+    private @Nullable Request<?> first(int bucket) {
+        Anchor anchor = buckets.length == 0 ? null : buckets[bucket];
+        return anchor == null || anchor.next instanceof Anchor ? null : anchor.next;
+    }
+
     /** Passes every request to the consumer, which may remove the request from the wheel. */
     void forEach(Consumer<Request<?>> consumer) {
         for (int i = 0; i < BUCKETS; i++) {
@@ -77,11 +104,9 @@ final class DeadlineWheel {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // The list is circular, and ends at the anchor object.
     private void visit(int bucket, long nowNanos, boolean all, Consumer<Request<?>> consumer) {
-        Request<?> anchor = buckets[bucket];
-        @Nullable Request<?> request = anchor.next;
-        while (request != null && request != anchor) {
+        @Nullable Request<?> request = first(bucket);
+        while (request != null && !(request instanceof Anchor)) {
             Request<?> following = request.next;
             if (all || request.deadlineNanos - nowNanos <= 0) {
                 consumer.accept(request);

@@ -128,6 +128,11 @@ public final class OpenRequests {
         }
     }
 
+    /** Returns the time until a request may expire, or {@code maxNanos} if that is less. */
+    public long restNanos(long nowNanos, long maxNanos) {
+        return wheel.restNanos(nowNanos, maxNanos);
+    }
+
     private void expire(Request<?> request) {
         expiredCount++;
         boolean inLog = request instanceof Request.Replicated<?> replicated && replicated.index() > 0;
@@ -170,5 +175,6 @@ public final class OpenRequests {
             boolean inLog = request instanceof Request.Replicated<?> replicated && replicated.index() > 0;
             fail(request, inLog ? unknown : stopped);
         });
+        waiting.clear();
     }
 }

@@ -34,7 +34,7 @@ public abstract class Request<T extends @Nullable Object> {
     }
 
     public final long deadlineNanos;
-    final int sizeBytes;
+    public final int sizeBytes;
     private final Reply<? super T> reply;
     private volatile boolean open = true;
 

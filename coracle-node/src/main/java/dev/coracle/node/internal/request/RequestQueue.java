@@ -1,10 +1,12 @@
 package dev.coracle.node.internal.request;
 
+import java.util.Queue;
+import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.node.Failure;
 import dev.coracle.node.internal.base.Failures;
 import dev.coracle.node.internal.base.Lifecycle;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,13 +14,17 @@ import org.jspecify.annotations.Nullable;
  * size of all requests that have not ended.
  */
 public final class RequestQueue {
-    private final MpscAtomicArrayQueue<Request<?>> queue;
+    private final Queue<Request<?>> queue;
+    private final int capacity;
+    private final ByteBudget.Share share;
     private final AtomicLong openBytes = new AtomicLong();
     private final long maxOpenBytes;
     private final Lifecycle lifecycle;
 
-    public RequestQueue(int capacity, long maxOpenBytes, Lifecycle lifecycle) {
-        this.queue = new MpscAtomicArrayQueue<>(capacity);
+    public RequestQueue(int capacity, long maxOpenBytes, ByteBudget.Share share, Lifecycle lifecycle) {
+        this.queue = Queues.bounded(capacity);
+        this.capacity = Integer.highestOneBit(2 * capacity - 1);
+        this.share = share;
         this.maxOpenBytes = maxOpenBytes;
         this.lifecycle = lifecycle;
     }
@@ -32,17 +38,25 @@ public final class RequestQueue {
             return;
         }
         long open = openBytes.addAndGet(request.sizeBytes);
-        if (open > maxOpenBytes) {
+        if (open > maxOpenBytes || !share.tryTake(request.sizeBytes)) {
             openBytes.addAndGet(-request.sizeBytes);
             request.fail(Failures.of(
                     Failure.Kind.OVERLOADED,
-                    "requests of " + (open - request.sizeBytes) + " bytes are open, " + maxOpenBytes + " are allowed"));
+                    "requests of " + (open - request.sizeBytes) + " bytes are open, " + Math.min(maxOpenBytes, share.limit()) + " are allowed"));
             return;
         }
-        if (!queue.offer(request)) {
-            openBytes.addAndGet(-request.sizeBytes);
+        boolean queued = false;
+        try {
+            queued = queue.offer(request);
+        } finally {
+            // The queue allocates when it grows, so it may throw.
+            if (!queued) {
+                release(request.sizeBytes);
+            }
+        }
+        if (!queued) {
             request.fail(
-                    Failures.of(Failure.Kind.OVERLOADED, "the queue of " + queue.capacity() + " requests is full"));
+                    Failures.of(Failure.Kind.OVERLOADED, "the queue of " + capacity + " requests is full"));
             return;
         }
         // If the node stopped while this request was being queued, the event loop may never see the request. So fail it
@@ -70,6 +84,7 @@ public final class RequestQueue {
     /** Makes room for new requests, after requests with a total size of {@code bytes} have ended. */
     void release(long bytes) {
         openBytes.addAndGet(-bytes);
+        share.release(bytes);
     }
 
     public long openBytes() {

@@ -41,6 +41,10 @@ public final class Compaction {
     private long checkedAtTick;
     private long checkedLastIndex;
 
+    // When the log was last seen to grow.
+    private long grewAtTick;
+    private long seenLastIndex;
+
     /** The size of the last snapshot that this node took, as an estimate of the state's size. */
     private long stateBytes;
 
@@ -83,10 +87,28 @@ public final class Compaction {
     /** Evicts entries from the in-memory cache once they are applied and every follower has stored them. */
     public void appliedTo(long index) {
         if (log.mayHoldUsedEntries()) {
-            log.evictUsed(core.status().progress().stream()
-                    .mapToLong(Status.PeerProgress::match)
-                    .reduce(index, Math::min));
+            log.evictUsed(usedUpTo(index));
         }
+    }
+
+    /**
+     * Leaves the host's cache to the entries that are about to be needed. A log that has not grown for an election
+     * timeout keeps none, since a follower or state machine that still lacks them is in no hurry. Called at each tick.
+     */
+    public void shrinkCache(long applied) {
+        if (log.lastIndex() != seenLastIndex) {
+            seenLastIndex = log.lastIndex();
+            grewAtTick = ticks.now();
+        }
+        if (log.hasCachedEntries()) {
+            log.shrinkCache(ticks.now() - grewAtTick > settings.electionTicks ? log.lastIndex() : usedUpTo(applied));
+        }
+    }
+
+    private long usedUpTo(long applied) {
+        return core.status().progress().stream()
+                .mapToLong(Status.PeerProgress::match)
+                .reduce(applied, Math::min);
     }
 
     /**
@@ -145,8 +167,8 @@ public final class Compaction {
             lacks = receiver.needed;
         }
         // Do not let a lagging peer fill the disk: the entries kept for it may take only as much space as is still
-        // free.
-        bytes = Math.min(bytes, store.spareBytes());
+        // free. The groups of a host share that space.
+        bytes = Math.min(bytes, store.spareBytes() / (settings.budgets == null ? 1 : 4));
         long low = Math.max(mayLack, log.firstIndex());
         if (bytes <= 0 || low >= kept || low > lacks) {
             return kept;

@@ -11,7 +11,7 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
-import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * metadata, because a snapshot must never be ahead of the stored commit index.
  */
 public final class OutstandingWrites {
-    private final SpscAtomicArrayQueue<WriteWork> writes;
-    private final SpscAtomicArrayQueue<WriteWork> written;
+    private final Queue<WriteWork> writes;
+    private final Queue<WriteWork> written;
     private final Runnable wakeStorage;
     private final Ticks ticks;
     private final int maxOutstanding;
@@ -36,6 +36,8 @@ public final class OutstandingWrites {
      * {@code maxOutstanding + 1}.
      */
     private int count;
+
+    private long finished;
 
     /** The last hard state that was submitted to the storage writer. */
     private HardState state;
@@ -85,6 +87,11 @@ public final class OutstandingWrites {
 
     public int count() {
         return count;
+    }
+
+    /** Returns the number of writes that {@link #takeDone} has returned. */
+    long finished() {
+        return finished;
     }
 
     public boolean hasRoom() {
@@ -189,7 +196,7 @@ public final class OutstandingWrites {
     }
 
     private void submit(WriteWork work) {
-        Check.that(writes.offer(work), "the storage writer's queue is full");
+        Check.that(count <= maxOutstanding && writes.offer(work), "the storage writer's queue is full");
         if (count == 0) {
             lastProgressTick = ticks.now();
         }
@@ -206,6 +213,7 @@ public final class OutstandingWrites {
         WriteWork done = written.poll();
         if (done != null) {
             count--;
+            finished++;
             lastProgressTick = ticks.now();
             if (done instanceof WriteWork.Commit commit) {
                 durableCommit = commit.state().commit();

@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.storage;
 
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.internal.base.Lifecycle;
@@ -25,6 +26,7 @@ public final class Recovery {
             LogStore log,
             SpscAtomicArrayQueue<FetchWork> fetches,
             Runnable wakeReader,
+            Shares shares,
             Lifecycle lifecycle) {
         LogStore.Recovered found = log.recover(settings.group);
         HardState hardState = found.hardState();
@@ -66,7 +68,7 @@ public final class Recovery {
         } catch (StorageException e) {
             lifecycle.fail(e);
         }
-        return new StoredLog(settings, log, found, new HardState(term, vote, commit), fetches, wakeReader);
+        return new StoredLog(settings, log, found, new HardState(term, vote, commit), fetches, wakeReader, shares);
     }
 
     /**

@@ -15,7 +15,7 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import java.util.Queue;
 
 /**
  * The worker that writes to the log. It appends all queued writes and then syncs once for the whole batch. Writes that
@@ -37,8 +37,8 @@ public final class StorageWriter extends NodeAgent {
     private final long group;
     private final long maxBatchBytes;
     private final LogStore log;
-    private final SpscAtomicArrayQueue<WriteWork> work;
-    private final SpscAtomicArrayQueue<WriteWork> finished;
+    private final Queue<WriteWork> work;
+    private final Queue<WriteWork> finished;
 
     /**
      * The index up to which log entries may be deleted. It is not passed through the write queue, because that queue is
@@ -58,8 +58,8 @@ public final class StorageWriter extends NodeAgent {
     public StorageWriter(
             NodeSettings settings,
             LogStore log,
-            SpscAtomicArrayQueue<WriteWork> work,
-            SpscAtomicArrayQueue<WriteWork> finished,
+            Queue<WriteWork> work,
+            Queue<WriteWork> finished,
             AtomicLong releasableIndex,
             Lifecycle lifecycle,
             Runnable wakeLoop) {

@@ -1,5 +1,7 @@
 package dev.coracle.node.internal.storage;
 
+import dev.coracle.node.internal.base.Shares;
+import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.TermIndex;
@@ -53,6 +55,8 @@ public final class StoredLog implements Storage {
     private final LogStore store;
     private final SpscAtomicArrayQueue<FetchWork> fetches;
     private final Runnable wakeReader;
+    private final ByteBudget.Share cacheShare;
+    private final LentEntries lent;
 
     private final HardState recoveredState;
     private final long storedCommit;
@@ -73,6 +77,9 @@ public final class StoredLog implements Storage {
 
     private long tailBytes;
 
+    /** What the cache holds of its share. Equal to {@link #tailBytes} between two calls. */
+    private long chargedBytes;
+
     /** The size of the entries appended since the last call of {@link #evictUsed}. */
     private long newBytes;
 
@@ -91,7 +98,10 @@ public final class StoredLog implements Storage {
             LogStore.Recovered recovered,
             HardState hardState,
             SpscAtomicArrayQueue<FetchWork> fetches,
-            Runnable wakeReader) {
+            Runnable wakeReader,
+            Shares shares) {
+        this.cacheShare = shares.cache;
+        this.lent = new LentEntries(settings, shares);
         this.settings = settings;
         this.store = store;
         this.fetches = fetches;
@@ -112,6 +122,10 @@ public final class StoredLog implements Storage {
             empty.applySnapshot(Snapshot.of(new SnapshotMetadata(index, terms.term(index), snapshot.confState())));
         }
         return empty;
+    }
+
+    public LentEntries lent() {
+        return lent;
     }
 
     public HardState recoveredState() {
@@ -182,8 +196,38 @@ public final class StoredLog implements Storage {
         // Evict only when the cache is an eighth over its limit, because each eviction copies the remaining entries.
         if (tailBytes > settings.logCacheBytes + settings.logCacheBytes / 8
                 || tailLength() > MAX_CACHED_ENTRIES + MAX_CACHED_ENTRIES / 8) {
-            evictOldest(settings.logCacheBytes, tail.lastIndex());
+            evictOldest(settings.logCacheBytes, tail.lastIndex() - 1);
         }
+        fitShare();
+    }
+
+    public boolean hasCachedEntries() {
+        return tailBytes > 0;
+    }
+
+    /** Evicts the entries up to {@code index}, and more if other groups have come to need the room. */
+    public void shrinkCache(long index) {
+        evictOldest(0, index);
+        fitShare();
+    }
+
+    private void fitShare() {
+        long limit = cacheShare.limit();
+        if (tailBytes > limit) {
+            evictOldest(limit - limit / 8, tail.lastIndex());
+        }
+        cacheShare.take(Math.max(0, tailBytes - chargedBytes));
+        cacheShare.release(Math.max(0, chargedBytes - tailBytes));
+        chargedBytes = tailBytes;
+    }
+
+    /** Lets go of all entries in memory, because the node has stopped. */
+    public void clear() {
+        if (hasCachedEntries()) {
+            tail = new MemoryStorage();
+            tailBytes = 0;
+        }
+        fetched.clear();
     }
 
     /**
@@ -202,14 +246,15 @@ public final class StoredLog implements Storage {
      */
     public void evictUsed(long index) {
         newBytes = 0;
-        evictOldest(settings.usedLogCacheBytes, index);
+        // Keep the last entry, because followers are likely to need it next.
+        evictOldest(settings.usedLogCacheBytes, Math.min(index, tail.lastIndex() - 1));
+        fitShare();
     }
 
     private void evictOldest(long keptBytes, long upTo) {
         long index = tail.firstIndex() - 1;
-        // Always keep the last entry, because followers are likely to need it next.
         while ((tailBytes > keptBytes || tail.lastIndex() - index > MAX_CACHED_ENTRIES)
-                && index < Math.min(upTo, tail.lastIndex() - 1)) {
+                && index < Math.min(upTo, tail.lastIndex())) {
             index++;
             tailBytes -= size(inTail(index, index + 1).get(0));
         }
@@ -224,6 +269,14 @@ public final class StoredLog implements Storage {
         return (long) entry.encodedSize() + ENTRY_OVERHEAD_BYTES;
     }
 
+    static long size(List<Entry> entries) {
+        long bytes = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += size(entries.get(i));
+        }
+        return bytes;
+    }
+
     /** Replaces the whole log with a snapshot from the leader. */
     public void restore(SnapshotMetadata newSnapshot) {
         Check.that(newSnapshot.index() > snapshot.index(), "snapshot %d is not news", newSnapshot.index());
@@ -231,6 +284,7 @@ public final class StoredLog implements Storage {
         terms = new TermIndex(newSnapshot.id());
         tail = emptyTailAfter(newSnapshot.index());
         tailBytes = 0;
+        fitShare();
         fetched.clear();
     }
 
@@ -265,6 +319,7 @@ public final class StoredLog implements Storage {
                 tailBytes -= size(inTail(each, each + 1).get(0));
             }
             tail.compact(upTo);
+            fitShare();
         }
         return upTo;
     }
@@ -277,6 +332,7 @@ public final class StoredLog implements Storage {
      */
     public EntryFetch onFetched(FetchWork work) {
         fetching.remove(work.fetch.to());
+        lent.onRead(work.fetch, work.maxSize, work.entries);
         if (!work.entries.isEmpty()) {
             fetched.put(work.fetch.to(), work);
         } else if (work.optional) {
@@ -287,6 +343,11 @@ public final class StoredLog implements Storage {
             wakeReader.run();
         }
         return work.fetch;
+    }
+
+    /** Discards the entries that were read from disk for a follower which does not answer. */
+    public void dropFetched(long follower) {
+        fetched.remove(follower);
     }
 
     /** Discards the entries that were read from disk for followers, because this node no longer leads. */
@@ -306,7 +367,8 @@ public final class StoredLog implements Storage {
             throw CompactedException.INSTANCE;
         }
         if (low >= tail.firstIndex()) {
-            return cached(low, high, maxSize);
+            List<Entry> entries = tail.entries(low, high, lent.cachedBytes(fetch, maxSize));
+            return lent.tryLend(fetch, entries) ? hit(entries) : null;
         }
         FetchWork ready = fetched.get(fetch.to());
         if (ready != null) {
@@ -315,9 +377,10 @@ public final class StoredLog implements Storage {
             }
             fetched.remove(fetch.to());
         }
-        if (!fetching.containsKey(fetch.to())) {
+        long readBytes = lent.readBytes(fetch, maxSize);
+        if (!fetching.containsKey(fetch.to()) && lent.tryRead(fetch, readBytes)) {
             FetchWork work =
-                    new FetchWork(fetch, low, Math.min(high, tail.firstIndex()), maxSize, low <= recoveredIndex);
+                    new FetchWork(fetch, low, Math.min(high, tail.firstIndex()), readBytes, low <= recoveredIndex);
             fetching.put(fetch.to(), work);
             settings.storageObserver.onCacheMiss();
             if (fetches.offer(work)) {
@@ -373,7 +436,7 @@ public final class StoredLog implements Storage {
             throw CompactedException.INSTANCE;
         }
         if (low >= tail.firstIndex()) {
-            return cached(low, high, maxSize);
+            return hit(tail.entries(low, high, maxSize));
         }
         settings.storageObserver.onCacheMiss();
         try {
@@ -383,8 +446,7 @@ public final class StoredLog implements Storage {
         }
     }
 
-    private List<Entry> cached(long low, long high, long maxSize) throws CompactedException, UnavailableException {
-        List<Entry> entries = tail.entries(low, high, maxSize);
+    private List<Entry> hit(List<Entry> entries) {
         settings.storageObserver.onCacheHit(entries.size());
         return entries;
     }

@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.work;
 
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 
@@ -9,12 +10,12 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
  * @param releasableIndex the index up to which the storage writer may delete log entries
  */
 public record Channels(
-        SpscAtomicArrayQueue<WriteWork> writes,
-        SpscAtomicArrayQueue<WriteWork> written,
+        Queue<WriteWork> writes,
+        Queue<WriteWork> written,
         AtomicLong releasableIndex,
         Runnable wakeStorage,
-        SpscAtomicArrayQueue<ApplyWork> applyWork,
-        SpscAtomicArrayQueue<ApplyWork> applied,
+        Queue<ApplyWork> applyWork,
+        Queue<ApplyWork> applied,
         Runnable wakeApplier,
         SpscAtomicArrayQueue<SnapshotWork> snapshotWork,
         SpscAtomicArrayQueue<SnapshotWork.Result> snapshotResults,

@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.message;
 
+import dev.coracle.node.transport.ByteBudget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.HeartbeatNotes;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Notes on their way to the loop. */
 class InboxTest {
-    private final Inbox inbox = new Inbox(settings(), new Lifecycle(1));
+    private final Inbox inbox = new Inbox(settings(), ByteBudget.Share.UNLIMITED, new Lifecycle(1));
 
     private static NodeSettings settings() {
         NodeSettings settings = new NodeSettings();

@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.request;
 
+import dev.coracle.node.transport.ByteBudget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.Failure;
@@ -16,7 +17,7 @@ class RequestQueueTest {
 
     @Test
     void aRequestCountsItsDataAndAnOverheadUntilItIsReleased() {
-        RequestQueue queue = new RequestQueue(8, 300, lifecycle);
+        RequestQueue queue = new RequestQueue(8, 300, ByteBudget.Share.UNLIMITED, lifecycle);
         queue.submit(reply.proposal(0));
         queue.submit(reply.proposal(0));
         assertThat(queue.openBytes()).isEqualTo(2 * 138);
@@ -37,7 +38,7 @@ class RequestQueueTest {
     void everyRequestEndsOnceWhenTheNodeStopsMeanwhile() throws InterruptedException {
         for (int round = 0; round < 200; round++) {
             Lifecycle stopping = new Lifecycle(1);
-            RequestQueue queue = new RequestQueue(1024, 1 << 20, stopping);
+            RequestQueue queue = new RequestQueue(1024, 1 << 20, ByteBudget.Share.UNLIMITED, stopping);
             AtomicInteger ends = new AtomicInteger();
             Reply<@Nullable Object> counting = new Reply<>() {
                 @Override

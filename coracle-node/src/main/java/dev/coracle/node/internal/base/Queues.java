@@ -1,0 +1,25 @@
+package dev.coracle.node.internal.base;
+
+import java.util.Queue;
+import org.jctools.queues.atomic.MpscAtomicArrayQueue;
+import org.jctools.queues.atomic.MpscGrowableAtomicArrayQueue;
+import org.jctools.queues.atomic.SpscUnboundedAtomicArrayQueue;
+
+/** Creates queues that start small, since a process may hold thousands of idle nodes. Each has one consumer. */
+public final class Queues {
+    private static final int INITIAL_CAPACITY = 32;
+
+    private Queues() {}
+
+    /** Returns a queue for any number of producers. Its capacity is rounded up to a power of two. */
+    public static <T> Queue<T> bounded(int capacity) {
+        return capacity <= INITIAL_CAPACITY
+                ? new MpscAtomicArrayQueue<>(capacity)
+                : new MpscGrowableAtomicArrayQueue<>(INITIAL_CAPACITY, capacity);
+    }
+
+    /** Returns a queue between the event loop and a worker. The loop must limit the items that have not come back. */
+    public static <T> Queue<T> ofWork() {
+        return new SpscUnboundedAtomicArrayQueue<>(INITIAL_CAPACITY);
+    }
+}

@@ -1,0 +1,64 @@
+package dev.coracle.node.internal.base;
+
+import dev.coracle.node.transport.ByteBudget;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** One node's shares of the {@link Budgets}. They are unlimited if the node shares nothing. Thread-safe. */
+public final class Shares {
+    public final ByteBudget.Share requests;
+    public final ByteBudget.Share incoming;
+    public final ByteBudget.Share proposed;
+    public final ByteBudget.Share cache;
+    public final ByteBudget.Share applying;
+    public final ByteBudget.Share catchUp;
+
+    private final AtomicBoolean woken = new AtomicBoolean();
+
+    /** Opens the shares. {@code wakeLoop} runs when room was reserved for one of them. */
+    public Shares(NodeSettings settings, Runnable wakeLoop) {
+        Budgets budgets = settings.budgets;
+        if (budgets == null) {
+            requests = incoming = proposed = cache = applying = catchUp = ByteBudget.Share.UNLIMITED;
+            return;
+        }
+        Runnable wake = () -> {
+            woken.set(true);
+            wakeLoop.run();
+        };
+        // A state machine that hangs keeps its requests and committed entries, so those budgets need room for many
+        // large ones. The disk, the followers or a timeout always empty the other budgets.
+        requests = budgets.requests().open(settings.largestEntryBytes());
+        applying = budgets.applying().open(settings.largestEntryBytes(), wake);
+        incoming = budgets.incoming().open(0);
+        proposed = budgets.proposed().open(0, wake);
+        cache = budgets.cache().open(0);
+        catchUp = budgets.catchUp().open(0, wake);
+    }
+
+    /** Tells whether the node shares its memory with others. */
+    public boolean areLimited() {
+        return cache.isLimited();
+    }
+
+    /** Tells whether room was reserved for a share since the last call. */
+    public boolean takeWoken() {
+        return woken.get() && woken.getAndSet(false);
+    }
+
+    /** Returns the reserved room that the node did not take. */
+    public void releaseReserved() {
+        proposed.releaseReserved();
+        applying.releaseReserved();
+        catchUp.releaseReserved();
+    }
+
+    /** Returns all that the node holds, for good. */
+    public void close() {
+        requests.close();
+        incoming.close();
+        proposed.close();
+        cache.close();
+        applying.close();
+        catchUp.close();
+    }
+}
