@@ -1,14 +1,13 @@
 package dev.coracle.node;
 
-import java.util.Queue;
-import dev.coracle.node.internal.base.Queues;
-import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.apply.Applier;
 import dev.coracle.node.internal.base.CoreEventForwarder;
 import dev.coracle.node.internal.base.Failures;
 import dev.coracle.node.internal.base.Lifecycle;
 import dev.coracle.node.internal.base.NodeAgent;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.loop.Loop;
 import dev.coracle.node.internal.message.Inbox;
 import dev.coracle.node.internal.request.Request;
@@ -36,6 +35,7 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.ReadOnlyOption;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;

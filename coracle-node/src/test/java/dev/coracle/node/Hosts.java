@@ -124,7 +124,8 @@ final class Hosts {
                 }
             }
             for (Worker worker : workers) {
-                nextNanos = hangs.test(worker) ? nextNanos : Math.min(nextNanos, worker.woken ? nowNanos : worker.dueNanos);
+                nextNanos =
+                        hangs.test(worker) ? nextNanos : Math.min(nextNanos, worker.woken ? nowNanos : worker.dueNanos);
             }
             if (turns > lastTurn) {
                 throw new AssertionError("a worker spins");

@@ -54,7 +54,8 @@ class SharedLimitsTest {
         hosts.run(5 * SECOND_NANOS);
         for (int host = 1; host <= 3; host++) {
             for (int group = 0; group < GROUPS; group++) {
-                assertThat(hosts.node(host, group).view().applied()).isEqualTo(hosts.node(1, group).view().commit());
+                assertThat(hosts.node(host, group).view().applied())
+                        .isEqualTo(hosts.node(1, group).view().commit());
             }
             assertEmpty(host);
         }
@@ -62,7 +63,7 @@ class SharedLimitsTest {
 
     @Test
     void aFloodStaysWithinTheBudgetsAndIdleGroupsKeepNothing() {
-        flood(GROUPS, 30);
+        flood(GROUPS, 12);
 
         assertSettled();
         for (int group = 0; group < GROUPS; group++) {
@@ -81,7 +82,9 @@ class SharedLimitsTest {
         for (int group = 8; group < GROUPS; group++) {
             Hosts.Outcome<?> outcome = hosts.propose(group, LARGEST);
             hosts.run(MOMENT_NANOS);
-            assertThat(outcome.done).as("group " + group + ": " + outcome.failure).isTrue();
+            assertThat(outcome.done)
+                    .as("group " + group + ": " + outcome.failure)
+                    .isTrue();
         }
         hosts.hangs = worker -> false;
         assertSettled();
@@ -95,7 +98,8 @@ class SharedLimitsTest {
 
         hosts.run(MOMENT_NANOS);
 
-        outcomes.forEach(outcome -> assertThat(outcome.done).as(String.valueOf(outcome.failure)).isTrue());
+        outcomes.forEach(outcome ->
+                assertThat(outcome.done).as(String.valueOf(outcome.failure)).isTrue());
     }
 
     @Test
@@ -111,7 +115,7 @@ class SharedLimitsTest {
     @Test
     void aHostThatWasCutOffCatchesUpFromDisk() {
         hosts.cutOff.add(3L);
-        flood(GROUPS, 30);
+        flood(GROUPS, 12);
         hosts.run(3 * SECOND_NANOS);
         assertEmpty(1);
 

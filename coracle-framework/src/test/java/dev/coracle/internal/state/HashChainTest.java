@@ -84,6 +84,19 @@ class HashChainTest {
     }
 
     @Test
+    void theHistoryLosesNothingWhileItGrows() {
+        HashChain growing = new HashChain();
+        growing.restore(new HashChain.Point(0, 1_000, 7));
+        List<HashChain.Point> points = new ArrayList<>(List.of(growing.end()));
+        for (long index = 1_001; index < 1_000 + HashChain.HISTORY_SIZE; index += index == 1_100 ? 1_000 : 1) {
+            growing.add(index, 1, new byte[] {1});
+            points.add(growing.end());
+        }
+
+        points.forEach(point -> assertThat(growing.at(point.index())).isEqualTo(point));
+    }
+
+    @Test
     void whatIsWatchedMayAddNothing() {
         fill(chain, 1, 10);
         Point ten = chain.end();

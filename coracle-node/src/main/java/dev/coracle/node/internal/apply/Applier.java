@@ -19,8 +19,8 @@ import dev.coracle.raft.EntryType;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.Queue;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -42,8 +42,9 @@ public final class Ticks {
             started = true;
             // Counting starts at the next moment of the phase. The last one would cut the first tick short, and with it
             // the time for which a restarted node withholds its vote.
-            upToNanos =
-                    phase == null ? nowNanos : nowNanos + Math.floorMod((long) (phase * tickNanos) - nowNanos, tickNanos);
+            upToNanos = phase == null
+                    ? nowNanos
+                    : nowNanos + Math.floorMod((long) (phase * tickNanos) - nowNanos, tickNanos);
         }
         long due = (nowNanos - upToNanos) / tickNanos;
         if (due <= 0) {

@@ -1,7 +1,5 @@
 package dev.coracle.node.internal.loop;
 
-import dev.coracle.node.internal.storage.UnwrittenEntries;
-import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.SnapshotStore;
@@ -15,6 +13,7 @@ import dev.coracle.node.internal.base.Lifecycle;
 import dev.coracle.node.internal.base.NodeAgent;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.base.Ticks;
 import dev.coracle.node.internal.health.CommitStallDetector;
 import dev.coracle.node.internal.health.Health;
@@ -42,6 +41,7 @@ import dev.coracle.node.internal.snapshot.SnapshotSchedule;
 import dev.coracle.node.internal.storage.CommittedEntries;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.node.internal.storage.StoredLog;
+import dev.coracle.node.internal.storage.UnwrittenEntries;
 import dev.coracle.node.internal.work.ApplyWork;
 import dev.coracle.node.internal.work.Channels;
 import dev.coracle.node.internal.work.FetchWork;
@@ -269,7 +269,8 @@ public final class Loop extends NodeAgent {
             return rest;
         }
         // A due tick is not taken while the queue of disk writes is full.
-        return openRequests.restNanos(nowNanos, Math.min(rest, writes.hasRoom() ? ticks.restNanos(nowNanos) : tickNanos));
+        return openRequests.restNanos(
+                nowNanos, Math.min(rest, writes.hasRoom() ? ticks.restNanos(nowNanos) : tickNanos));
     }
 
     /**

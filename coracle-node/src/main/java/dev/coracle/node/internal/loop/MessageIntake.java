@@ -1,6 +1,5 @@
 package dev.coracle.node.internal.loop;
 
-import dev.coracle.node.internal.storage.LentEntries;
 import dev.coracle.node.internal.base.Logging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
@@ -15,6 +14,7 @@ import dev.coracle.node.internal.read.LinearizableReads;
 import dev.coracle.node.internal.read.NoVotePromise;
 import dev.coracle.node.internal.snapshot.SnapshotCleanup;
 import dev.coracle.node.internal.storage.CommittedEntries;
+import dev.coracle.node.internal.storage.LentEntries;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;

@@ -1,18 +1,18 @@
 package dev.coracle.node.internal.message;
 
-import java.util.Queue;
-import dev.coracle.node.internal.base.Queues;
-import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.node.HeartbeatNotes;
 import dev.coracle.node.Transport;
 import dev.coracle.node.internal.base.Lifecycle;
 import dev.coracle.node.internal.base.Logging;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,12 +1,12 @@
 package dev.coracle.node.internal.propose;
 
-import dev.coracle.node.internal.storage.UnwrittenEntries;
 import dev.coracle.node.Failure;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.internal.base.Failures;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.request.OpenRequests;
 import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.storage.UnwrittenEntries;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.Proposal;
@@ -42,7 +42,12 @@ public final class Proposer {
      * @param pending receives each request once its entry is in the log
      */
     public Proposer(
-            NodeSettings settings, RawNode core, LogStore store, OpenRequests openRequests, PendingProposals pending, UnwrittenEntries unwritten) {
+            NodeSettings settings,
+            RawNode core,
+            LogStore store,
+            OpenRequests openRequests,
+            PendingProposals pending,
+            UnwrittenEntries unwritten) {
         this.unwritten = unwritten;
         this.settings = settings;
         this.core = core;

@@ -14,7 +14,7 @@ final class DeadlineWheel {
     private static final int BUCKETS = 1024;
 
     private final long sliceNanos;
-    
+
     /** Empty until the first request. A bucket is created when it is first used. */
     private @Nullable Anchor[] buckets = {};
 

@@ -1,11 +1,11 @@
 package dev.coracle.node.internal.request;
 
-import java.util.Queue;
-import dev.coracle.node.internal.base.Queues;
-import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.node.Failure;
 import dev.coracle.node.internal.base.Failures;
 import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.transport.ByteBudget;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,8 @@ public final class RequestQueue {
             openBytes.addAndGet(-request.sizeBytes);
             request.fail(Failures.of(
                     Failure.Kind.OVERLOADED,
-                    "requests of " + (open - request.sizeBytes) + " bytes are open, " + Math.min(maxOpenBytes, share.limit()) + " are allowed"));
+                    "requests of " + (open - request.sizeBytes) + " bytes are open, "
+                            + Math.min(maxOpenBytes, share.limit()) + " are allowed"));
             return;
         }
         boolean queued = false;
@@ -55,8 +56,7 @@ public final class RequestQueue {
             }
         }
         if (!queued) {
-            request.fail(
-                    Failures.of(Failure.Kind.OVERLOADED, "the queue of " + capacity + " requests is full"));
+            request.fail(Failures.of(Failure.Kind.OVERLOADED, "the queue of " + capacity + " requests is full"));
             return;
         }
         // If the node stopped while this request was being queued, the event loop may never see the request. So fail it

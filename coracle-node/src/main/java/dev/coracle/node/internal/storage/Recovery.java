@@ -1,10 +1,10 @@
 package dev.coracle.node.internal.storage;
 
-import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.internal.base.Lifecycle;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.work.FetchWork;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;

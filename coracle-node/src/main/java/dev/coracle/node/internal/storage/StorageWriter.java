@@ -14,8 +14,8 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The worker that writes to the log. It appends all queued writes and then syncs once for the whole batch. Writes that

@@ -1,12 +1,12 @@
 package dev.coracle.node.internal.storage;
 
-import dev.coracle.node.internal.base.Shares;
-import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.TermIndex;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryFetch;

@@ -1,11 +1,11 @@
 package dev.coracle.node.internal.message;
 
-import dev.coracle.node.transport.ByteBudget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.HeartbeatNotes;
 import dev.coracle.node.internal.base.Lifecycle;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.transport.ByteBudget;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -1,11 +1,11 @@
 package dev.coracle.node.internal.request;
 
-import dev.coracle.node.transport.ByteBudget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.transport.ByteBudget;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
