@@ -20,6 +20,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -103,6 +104,19 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
     }
 
+    /**
+     * A hosted replica as the catalogue of groups lists it.
+     *
+     * @param group the group's name
+     * @param groupId the id with which it is {@linkplain Network#attach attached}
+     * @param clusterId the group's own cluster id
+     * @param memberId the replica's id in the group
+     * @param key names its log and its directory on this host
+     * @param firstMembers the ids of the members that founded the group; empty if it was restored
+     */
+    public record Replica(
+            String group, long groupId, long clusterId, long memberId, long key, List<Long> firstMembers) {}
+
     /** The few threads on which the groups of a host run. */
     public interface Pools extends AutoCloseable {
         /**
@@ -112,6 +126,15 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          * @param reserved whether the group gets an applier of its own, and threads that other groups cannot use up
          */
         Threads forGroup(String group, boolean reserved);
+
+        /**
+         * Called with the new state machine whenever a replica starts, except the root group's. Returns what the replica applies
+         * its commands to, as the observer of {@link RaftBuilder#start(World, StateMachine)}; by default the machine itself.
+         */
+        default <C, R extends @Nullable Object> StateMachine<C, R> observe(
+                Replica replica, StateMachine<C, R> machine) {
+            return machine;
+        }
 
         /**
          * Starts to write the shared log, and to run its housekeeping. Called once.
