@@ -10,6 +10,9 @@ module dev.coracle.node {
     requires org.slf4j;
 
     exports dev.coracle.node;
+    exports dev.coracle.node.host to
+            dev.coracle,
+            dev.coracle.testkit;
     exports dev.coracle.node.transport to
             dev.coracle,
             dev.coracle.cli,

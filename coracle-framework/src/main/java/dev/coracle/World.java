@@ -95,7 +95,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         /**
          * Creates the pools on which all groups of a host run.
          *
-         * @param name ends the names of the threads
+         * @param name part of the threads' names
          * @param onError receives a failure that must stop the host, such as that of the shared log; it must not block
          * @throws UnsupportedOperationException by default
          */
@@ -140,10 +140,9 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          * Starts to write the shared log, and to run its housekeeping. Called once.
          *
          * @param log its {@code sync} makes the writes of all groups durable
-         * @param onWriterWork sets the callback by which the log asks for a sync, or reports that it has room again
          * @param flush sends the messages of all groups; it runs after each round of their event loops, and must not block
          */
-        void start(LogStore log, Consumer<Runnable> onWriterWork, Runnable flush);
+        void start(LogStore log, Runnable flush);
 
         /**
          * Stops using the log and the network. Called after all nodes have stopped, and before the log is closed. Workers and

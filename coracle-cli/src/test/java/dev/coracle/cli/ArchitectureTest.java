@@ -219,7 +219,7 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsKnowTheLoop() {
-        assertThat(usersOf(".node.internal.loop.Loop")).containsOnly("RaftNode", "AgentRunner");
+        assertThat(usersOf(".node.internal.loop.Loop")).containsOnly("RaftNode", "AgentRunner", "Node");
     }
 
     private static Stream<String> usersOf(String name) {

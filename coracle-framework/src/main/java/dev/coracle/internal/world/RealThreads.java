@@ -2,7 +2,6 @@ package dev.coracle.internal.world;
 
 import dev.coracle.Heap;
 import dev.coracle.World;
-import dev.coracle.internal.base.Logging;
 import dev.coracle.node.AgentRunner;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
@@ -15,13 +14,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs a member's work on threads of the operating system. */
 public final class RealThreads implements World.Threads {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-
     private static final World.Worker WATCHER = sharedWorker("coracle-callback-watcher");
     private static final int POOL_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
 
@@ -43,16 +38,17 @@ public final class RealThreads implements World.Threads {
 
     /** A worker for the whole process. Nobody closes it, so it has a thread only while it has tasks. */
     public static World.Worker sharedWorker(String name) {
-        return new RealWorker(DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), logging(name));
-    }
-
-    private static Consumer<Throwable> logging(String name) {
-        return thrown -> LOG.error("a task of {} failed", name, thrown);
+        return new RealWorker(DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), RealWorker.logging(name));
     }
 
     @Override
     public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
         return AgentRunner.startAll(node, config, clock, onError);
+    }
+
+    @Override
+    public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
+        return new RealPools(this, name, clock, onError);
     }
 
     @Override
@@ -62,7 +58,7 @@ public final class RealThreads implements World.Threads {
 
     @Override
     public World.Worker worker(String name) {
-        return worker(name, logging(name));
+        return worker(name, RealWorker.logging(name));
     }
 
     @Override
@@ -72,7 +68,7 @@ public final class RealThreads implements World.Threads {
             thread.setDaemon(true);
             return thread;
         };
-        return new RealWorker(daemons, RealWorker.FOREVER_NANOS, onError);
+        return new RealWorker(daemons, TaskQueue.FOREVER_NANOS, onError);
     }
 
     @Override

@@ -82,6 +82,9 @@ public final class Burst {
      */
     private volatile @Nullable Flush latest;
 
+    /** Whether the work is done, and the deferred flushes are being run. Confined to the batch's thread. */
+    private boolean ending;
+
     private Burst() {}
 
     private static ScheduledThreadPoolExecutor newTimer() {
@@ -96,7 +99,8 @@ public final class Burst {
      * are run once at the end. Nothing is deferred if there is only one item.
      */
     public static void run(int items, Runnable work) {
-        if (items <= 1 || CURRENT.get() != null) {
+        Burst outer = items <= 1 ? null : CURRENT.get();
+        if (items <= 1 || (outer != null && !outer.ending)) {
             work.run();
             return;
         }
@@ -105,8 +109,12 @@ public final class Burst {
         try {
             work.run();
         } finally {
-            CURRENT.set(null);
-            burst.drain(Flush::flushAtEnd);
+            burst.ending = true;
+            try {
+                burst.drain(Flush::flushAtEnd);
+            } finally {
+                CURRENT.set(outer);
+            }
         }
     }
 
@@ -116,7 +124,24 @@ public final class Burst {
      */
     public static boolean defer(Flush flush) {
         Burst burst = CURRENT.get();
-        return burst != null && (flush.equals(burst.latest) || !burst.add(flush) || startTimer());
+        return burst != null && !burst.ending && burst.hold(flush);
+    }
+
+    /**
+     * Like {@link #defer}, but also works while the deferred flushes are being run. They can thus share a further flush,
+     * which follows them.
+     */
+    public static boolean deferBehindOthers(Flush flush) {
+        Burst burst = CURRENT.get();
+        return burst != null && (!burst.ending || burst.hasDeferred()) && burst.hold(flush);
+    }
+
+    private boolean hold(Flush flush) {
+        return flush.equals(latest) || !add(flush) || startTimer();
+    }
+
+    private synchronized boolean hasDeferred() {
+        return !deferred.isEmpty();
     }
 
     /**

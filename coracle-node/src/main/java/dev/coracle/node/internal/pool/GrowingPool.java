@@ -1,6 +1,8 @@
 package dev.coracle.node.internal.pool;
 
+import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
+import dev.coracle.node.internal.base.Logging;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -8,129 +10,96 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A pool for agents that may block. It starts up to a base number of workers as soon as they are needed, and another
- * whenever an agent has been ready for 20 ms, up to a maximum. Workers beyond the base number end when they are idle.
+ * A pool for agents that may block. It starts up to a base number of workers as soon as they are needed. While agents
+ * wait, it replaces workers that are stuck in one turn, up to a maximum. A long queue alone starts no worker, since more
+ * threads do not help a busy processor. Surplus workers end when they are no longer needed.
  *
- * <p>The timekeeper is one further thread. It runs no agents, so it can fire timers and start workers while all workers
- * are blocked. It sleeps without a time limit while there is no timer and no agent waits.
+ * <p>The <em>timekeeper</em> is one further thread. It runs no agents, so it can fire timers and start workers while all
+ * workers are blocked. It sleeps without a time limit while there is no timer and no agent waits.
  */
 public final class GrowingPool extends AgentPool {
-    private static final long GROW_AFTER_NANOS = 20_000_000;
+    /** How often the timekeeper looks at the workers while agents wait. */
+    static final long LOOK_NANOS = 5_000_000;
+
+    /** A turn is long after this many looks. Looks are counted, so that a pause of the process makes no turn long. */
+    private static final int LONG_LOOKS = 4;
+
+    /** A turn that has computed for this many looks, two seconds, counts as blocked. */
+    private static final int HUNG_LOOKS = 400;
+
+    /** How many workers may be replaced that compute or wait for a monitor, which may be mere overload. */
+    private static final int MAX_COMPUTING = 8;
+
+    /** How long the pool waits before it repeats a step of its own that has failed. */
+    private static final long RETRY_NANOS = 20_000_000;
+
     private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
+    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
     private final ThreadFactory threads;
     private final int baseThreads;
     private final int maxThreads;
     private final long keepAliveNanos;
+    private final Consumer<Throwable> warn = cause -> LOGGER.warn("a pool of threads failed, and tries again", cause);
 
-    /** All workers, including one that is being started. Guarded by the lock, like the next two fields. */
+    /** All workers, including one that is being started. Guarded by the lock, like all fields below. */
     private final List<Worker> workers;
 
-    /** The sleeping workers. The last is woken first, so that surplus workers stay idle long enough to end. */
+    /** The sleeping workers. The last is woken first. */
     private final List<Worker> idle;
 
     /** The number of workers that were started or woken for a ready agent, and have not looked at the queue yet. */
     private int arriving;
 
+    /** Null before the first agent, and while a closed pool has nothing to wait for. */
+    private @Nullable Thread timekeeper;
+
+    /** Whether the timekeeper sleeps until {@link #wakesNanos}. If not, it looks at both queues before it sleeps. */
+    private boolean asleep;
+
+    private long wakesNanos;
+    private long lookedNanos;
+    private long grewNanos;
+    private boolean closed;
+
     /** Whether the latest attempt to start a worker failed. Accessed only by the timekeeper. */
     private boolean startFailed;
 
-    GrowingPool(
-            ThreadFactory threads,
-            Clock clock,
-            int baseThreads,
-            int maxThreads,
-            long keepAliveNanos,
-            long closeTimeoutNanos,
-            Consumer<Throwable> onError) {
-        super(threads, clock, maxThreads, closeTimeoutNanos, onError);
-        if (baseThreads < 1 || maxThreads < baseThreads) {
-            throw new IllegalArgumentException(
-                    "baseThreads must be between 1 and maxThreads (" + maxThreads + "), but is " + baseThreads);
-        }
+    /** Creates a pool, which starts its threads when it needs them. */
+    public GrowingPool(ThreadFactory threads, Clock clock, int baseThreads, int maxThreads) {
+        this(threads, clock, baseThreads, maxThreads, KEEP_ALIVE_NANOS);
+    }
+
+    GrowingPool(ThreadFactory threads, Clock clock, int baseThreads, int maxThreads, long keepAliveNanos) {
+        super(clock);
         this.threads = threads;
         this.baseThreads = baseThreads;
         this.maxThreads = maxThreads;
         this.keepAliveNanos = keepAliveNanos;
         this.workers = new ArrayList<>(maxThreads);
         this.idle = new ArrayList<>(maxThreads);
+        this.lookedNanos = clock.nanoTime();
     }
 
-    /**
-     * Starts a pool.
-     *
-     * @param onError called if the pool itself fails, and must not block; the pool goes on. If a worker cannot be
-     *     started, the pool keeps trying, and reports only the first failure of a series.
-     */
-    public static GrowingPool start(
-            ThreadFactory threads, Clock clock, int baseThreads, int maxThreads, Consumer<Throwable> onError) {
-        GrowingPool pool = new GrowingPool(
-                threads, clock, baseThreads, maxThreads, KEEP_ALIVE_NANOS, CLOSE_TIMEOUT_NANOS, onError);
-        pool.timekeeper.start();
-        return pool;
+    /** Runs a task once, and logs what it throws. */
+    public void execute(Runnable task) {
+        Handle handle = new Handle(new Task(task), FOREVER_NANOS, cause -> LOGGER.error("a task failed", cause));
+        handle.finish();
+        start(handle);
     }
 
-    @Override
-    boolean keepTime() {
-        long now = clock.nanoTime();
-        long sleepNanos;
+    /** Lets all threads end as soon as they are idle. Does not wait. Agents still run, on new threads if need be. */
+    public void close() {
         synchronized (lock) {
-            sleepNanos = fireTimers(now);
-            if (closed && first == null) {
-                while (!idle.isEmpty()) {
-                    wakeWorker();
-                }
-                return false;
+            closed = true;
+            while (!idle.isEmpty()) {
+                wakeWorker();
             }
-            if (first != null && mayGrow()) {
-                sleepNanos = Math.min(sleepNanos, growthTime(first) - now);
-            }
-            if (sleepNanos > 0) {
-                planSleep(now, sleepNanos);
-            }
-        }
-        if (sleepNanos > 0) {
-            sleep(sleepNanos);
-        } else {
-            startWorker(now);
-        }
-        return true;
-    }
-
-    private boolean mayGrow() {
-        return arriving == 0 && workers.size() < maxThreads;
-    }
-
-    private long growthTime(Handle waiting) {
-        return waiting.readyNanos + (workers.size() < baseThreads ? 0 : GROW_AFTER_NANOS);
-    }
-
-    private void startWorker(long now) {
-        Worker worker = null;
-        try {
-            worker = new Worker(now);
-            synchronized (lock) {
-                workers.add(worker);
-                arriving++;
-            }
-            worker.thread.start();
-            startFailed = false;
-        } catch (Throwable cause) {
-            synchronized (lock) {
-                if (worker != null && workers.remove(worker)) {
-                    arriving--;
-                }
-                if (first != null) {
-                    // This delays the next attempt.
-                    first.readyNanos = now + RETRY_NANOS;
-                }
-            }
-            if (!startFailed) {
-                startFailed = true;
-                report(onPoolError, cause);
-            }
+            LockSupport.unpark(timekeeper);
         }
     }
 
@@ -151,52 +120,236 @@ public final class GrowingPool extends AgentPool {
         LockSupport.unpark(worker.thread);
     }
 
-    /** Ensures that the timekeeper wakes in time to start a worker, or to end. */
+    /** Ensures that the timekeeper wakes in time to start a worker. */
     private void watchQueue() {
         if (first != null && mayGrow()) {
-            wakeTimekeeperBy(growthTime(first));
-        } else if (closed) {
-            wakeTimekeeper();
+            wakeTimekeeperBy(nextLook(first));
         }
     }
 
-    @Override
-    boolean isOwnThread() {
+    private boolean mayGrow() {
+        return arriving == 0 && workers.size() < maxThreads;
+    }
+
+    private long nextLook(Handle waiting) {
+        if (workers.size() < baseThreads) {
+            return waiting.readyNanos;
+        }
+        return LOOK_NANOS + (waiting.readyNanos - lookedNanos > 0 ? waiting.readyNanos : lookedNanos);
+    }
+
+    private void wakeTimekeeperBy(long deadlineNanos) {
+        if (timekeeper == null) {
+            try {
+                BooleanSupplier step = this::keepTime;
+                Thread started = threads.newThread(() -> repeat(step));
+                started.start();
+                timekeeper = started;
+            } catch (OutOfMemoryError noThread) {
+                // The next agent that becomes ready tries again.
+                report(warn, noThread);
+            }
+        } else if (asleep && deadlineNanos - wakesNanos < 0) {
+            asleep = false;
+            LockSupport.unpark(timekeeper);
+        }
+    }
+
+    /** Does one step of the timekeeper, which may be a sleep. Returns false if that thread must end. */
+    private boolean keepTime() {
+        long now = clock.nanoTime();
+        long sleepNanos;
+        boolean grow = false;
+        Worker unknown = null;
+        synchronized (lock) {
+            asleep = false;
+            while (maybeFireTimer(now)) {
+                dispatch();
+            }
+            sleepNanos = untilTimer(now);
+            if (closed && first == null && sleepNanos >= FOREVER_NANOS) {
+                timekeeper = null;
+                return false;
+            }
+            if (first != null && mayGrow()) {
+                if (workers.size() >= baseThreads && nextLook(first) - now <= 0) {
+                    look(now);
+                }
+                unknown = unexamined();
+                grow = unknown == null && needsWorker();
+                sleepNanos = Math.min(sleepNanos, nextLook(first) - now);
+            }
+            asleep = !grow && unknown == null;
+            wakesNanos = now + sleepNanos;
+        }
+        if (unknown != null) {
+            unknown.examine();
+        } else if (grow) {
+            startWorker(now);
+        } else {
+            sleep(sleepNanos);
+        }
+        return true;
+    }
+
+    private void look(long now) {
+        lookedNanos = now;
         for (int i = 0; i < workers.size(); i++) {
-            if (workers.get(i).thread.equals(Thread.currentThread())) {
-                return true;
+            Worker worker = workers.get(i);
+            if (worker.taken != null && worker.looks < HUNG_LOOKS) {
+                worker.looks++;
+                // A turn that was found to compute may block later.
+                worker.examined &= worker.waits || Integer.bitCount(worker.looks) > 1;
             }
         }
-        return false;
     }
 
-    @Override
-    List<Thread> workerThreads() {
-        return workers.stream().map(worker -> worker.thread).toList();
+    private @Nullable Worker unexamined() {
+        for (int i = 0; i < workers.size(); i++) {
+            if (workers.get(i).looks >= LONG_LOOKS && !workers.get(i).examined) {
+                return workers.get(i);
+            }
+        }
+        return null;
     }
 
-    /** A thread that runs one ready agent after another. */
+    private boolean needsWorker() {
+        int free = 0;
+        int computing = 0;
+        for (int i = 0; i < workers.size(); i++) {
+            Worker worker = workers.get(i);
+            if (worker.looks < LONG_LOOKS) {
+                free++;
+            } else if (!worker.waits && worker.looks < HUNG_LOOKS) {
+                computing++;
+            }
+        }
+        return free + computing < baseThreads || (free == 0 && computing <= MAX_COMPUTING);
+    }
+
+    private void startWorker(long now) {
+        Worker worker = null;
+        try {
+            worker = new Worker();
+            synchronized (lock) {
+                workers.add(worker);
+                arriving++;
+                grewNanos = now;
+            }
+            worker.thread.start();
+            startFailed = false;
+        } catch (Throwable cause) {
+            synchronized (lock) {
+                if (worker != null && workers.remove(worker)) {
+                    arriving--;
+                }
+            }
+            if (!startFailed) {
+                startFailed = true;
+                report(warn, cause);
+            }
+            sleep(RETRY_NANOS);
+        }
+    }
+
+    /** Tells whether more than the base number of workers are free, and the pool has not grown for a while. */
+    private boolean hasSurplus(long now) {
+        if (workers.size() <= baseThreads || now - grewNanos < keepAliveNanos) {
+            return false;
+        }
+        int free = 0;
+        for (int i = 0; i < workers.size(); i++) {
+            Worker worker = workers.get(i);
+            if (worker.taken == null || now - worker.takenNanos < LONG_LOOKS * LOOK_NANOS) {
+                free++;
+            }
+        }
+        return free > baseThreads;
+    }
+
+    private void sleep(long nanos) {
+        // An interrupt flag that application code has left would keep this thread from sleeping.
+        Thread.interrupted();
+        if (nanos >= FOREVER_NANOS) {
+            LockSupport.park(this);
+        } else {
+            LockSupport.parkNanos(this, nanos);
+        }
+    }
+
+    /** The body of each thread: repeats a step until it returns false. A step that throws is reported and retried. */
+    private void repeat(BooleanSupplier step) {
+        boolean again = true;
+        while (again) {
+            try {
+                again = step.getAsBoolean();
+            } catch (Throwable cause) {
+                report(warn, cause);
+                sleep(RETRY_NANOS);
+            }
+        }
+    }
+
+    private record Task(Runnable action) implements Agent {
+        @Override
+        public int doWork(long nowNanos) {
+            action.run();
+            return 0;
+        }
+
+        @Override
+        public String name() {
+            return "task";
+        }
+
+        @Override
+        public void onWork(Runnable wakeUp) {}
+    }
+
+    /** A thread that runs one ready agent after another. Its fields are written under the lock. */
     private final class Worker {
         private final Thread thread;
 
-        // Whether this worker is in the idle list, and whether it is counted as arriving. Guarded by the lock.
+        // Whether this worker is in the idle list, and whether it is counted as arriving.
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // The agent that this worker has taken and not yet settled, and when it last had one. Only its thread uses
-        // them.
+        // The agent that this worker has taken and not yet settled, and since when.
         private @Nullable Handle taken;
-        private long busyNanos;
+        private long takenNanos;
 
-        Worker(long now) {
+        // What the timekeeper knows about the current turn.
+        private int looks;
+        private boolean examined;
+        private boolean waits;
+
+        Worker() {
             BooleanSupplier step = this::step;
-            busyNanos = now;
             thread = threads.newThread(() -> repeat(step));
+        }
+
+        /** Finds out whether a long turn sleeps, waits or is in a system call. Called without the lock. */
+        void examine() {
+            boolean found = true;
+            try {
+                Thread.State state = thread.getState();
+                if (state == Thread.State.RUNNABLE) {
+                    StackTraceElement[] stack = thread.getStackTrace();
+                    found = stack.length > 0 && stack[0].isNativeMethod();
+                } else {
+                    found = state != Thread.State.BLOCKED;
+                }
+            } finally {
+                synchronized (lock) {
+                    examined = looks >= LONG_LOOKS;
+                    waits = examined && found;
+                }
+            }
         }
 
         private boolean step() {
             long now = clock.nanoTime();
-            long sleepNanos = FOREVER_NANOS;
+            long sleepNanos;
             synchronized (lock) {
                 if (isArriving) {
                     isArriving = false;
@@ -204,30 +357,37 @@ public final class GrowingPool extends AgentPool {
                 }
                 if (taken != null) {
                     settle(taken);
-                    busyNanos = now;
+                    taken = null;
+                    looks = 0;
+                    examined = false;
+                    waits = false;
+                    long timerNanos = untilTimer(now);
+                    if (timerNanos < FOREVER_NANOS) {
+                        wakeTimekeeperBy(now + timerNanos);
+                    }
+                }
+                if ((closed && first == null) || hasSurplus(now)) {
+                    setIdle(false);
+                    workers.remove(this);
+                    if (first != null) {
+                        dispatch();
+                    } else {
+                        LockSupport.unpark(timekeeper);
+                    }
+                    return false;
                 }
                 taken = takeFirst();
+                takenNanos = now;
+                setIdle(taken == null);
                 watchQueue();
-                if (taken != null) {
-                    setIdle(false);
-                } else if (closed) {
-                    setIdle(false);
-                    return false;
-                } else {
-                    if (workers.size() > baseThreads) {
-                        sleepNanos = busyNanos + keepAliveNanos - now;
-                    }
-                    setIdle(sleepNanos > 0);
-                    if (!isIdle) {
-                        workers.remove(this);
-                        return false;
-                    }
-                }
+                sleepNanos = workers.size() > baseThreads ? keepAliveNanos : FOREVER_NANOS;
             }
             if (taken == null) {
                 sleep(sleepNanos);
             } else {
-                taken.turn(false);
+                // The flag would close any file that the agent uses on this thread.
+                Thread.interrupted();
+                taken.turn(Integer.MAX_VALUE);
             }
             return true;
         }

@@ -18,6 +18,7 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +54,11 @@ public final class SnapshotWriter extends ApplicationAgent {
         this.work = work;
         this.finished = finished;
         this.wakeLoop = wakeLoop;
+    }
+
+    /** Returns the work of the next turn, or null. Only the thread that runs this worker may call this. */
+    public @Nullable SnapshotWork peek() {
+        return work.peek();
     }
 
     @Override

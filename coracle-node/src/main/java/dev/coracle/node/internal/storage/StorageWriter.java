@@ -16,10 +16,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The worker that writes to the log. It appends all queued writes and then syncs once for the whole batch. Writes that
  * arrive during a sync form the next batch; the writer never waits for more.
+ *
+ * <p>Nodes that share a log also share the sync. Their host calls {@link #maybeAppendBatch} and {@link #finishBatch} instead
+ * of {@link #doWork}, and syncs in between.
  */
 public final class StorageWriter extends NodeAgent {
     /** An upper bound for the bytes that a log record adds to its entry. */
@@ -55,6 +59,13 @@ public final class StorageWriter extends NodeAgent {
     /** Whether anything was written since the last sync. */
     private boolean dirty;
 
+    // What the current batch needs before it is finished.
+    private boolean mustSync;
+    private boolean mustSyncCommit;
+
+    /** Whether the log has refused the next write. */
+    private boolean waitsForRoom;
+
     public StorageWriter(
             NodeSettings settings,
             LogStore log,
@@ -75,17 +86,86 @@ public final class StorageWriter extends NodeAgent {
 
     @Override
     protected int turn(long nowNanos) throws StorageException {
+        if (!append()) {
+            return 0;
+        }
+        if (mustSyncCommit) {
+            log.syncCommit();
+            synced();
+        } else if (mustSync) {
+            sync();
+        }
+        int count = finish();
+        wakeLoop.run();
+        return count;
+    }
+
+    /**
+     * Appends the queued writes without a sync. If it returns true, the caller must call {@link #finishBatch} next. A failure
+     * stops the node.
+     */
+    public boolean maybeAppendBatch() {
+        waitsForRoom = false;
+        try {
+            return !lifecycle.hasStopped() && append();
+        } catch (Throwable cause) {
+            lifecycle.fail(cause);
+            return false;
+        }
+    }
+
+    /** Tells whether the appended batch needs {@link LogStore#sync}. */
+    public boolean needsSync() {
+        return mustSync && dirty;
+    }
+
+    /** Tells whether the appended batch needs {@link LogStore#syncCommit}. */
+    public boolean needsCommitSync() {
+        return mustSyncCommit;
+    }
+
+    /** Tells whether the log had no room for the next write, which must then be tried again later. */
+    public boolean waitsForRoom() {
+        return waitsForRoom;
+    }
+
+    /**
+     * Reports the appended batch as written. The caller has done the sync that it needs, and wakes the event loop afterwards.
+     *
+     * @param syncFailure if not null, it stops the node, and nothing is reported
+     */
+    public void finishBatch(@Nullable Throwable syncFailure) {
+        if (syncFailure != null) {
+            lifecycle.fail(syncFailure);
+            return;
+        }
+        try {
+            if (mustSync || mustSyncCommit) {
+                synced();
+            }
+            finish();
+            if (!waitsForRoom && !work.isEmpty()) {
+                wake();
+            }
+        } catch (Throwable cause) {
+            lifecycle.fail(cause);
+        }
+    }
+
+    /** Appends the next batch, and tells whether there is one. */
+    private boolean append() throws StorageException {
         long upTo = releasableIndex.get();
         if (upTo > released) {
             log.release(group, upTo);
             released = upTo;
         }
-        boolean mustSync = false;
-        boolean mustSyncCommit = false;
+        mustSync = false;
+        mustSyncCommit = false;
         long bytes = 0;
         while (bytes < maxBatchBytes) {
             WriteWork next = work.peek();
-            if (next == null || !log.makeRoom(group, maxBytes(next))) {
+            waitsForRoom = next != null && !log.makeRoom(group, maxBytes(next));
+            if (next == null || waitsForRoom) {
                 // If the disk is full, the write stays in the queue, and is tried again later.
                 break;
             }
@@ -111,22 +191,17 @@ public final class StorageWriter extends NodeAgent {
             }
             batch.add(next);
         }
-        if (batch.isEmpty()) {
-            return 0;
-        }
-        if (mustSyncCommit) {
-            log.syncCommit();
-            synced();
-        } else if (mustSync) {
-            sync();
-        }
+        return !batch.isEmpty();
+    }
+
+    /** Passes the batch back to the event loop, and returns its size. */
+    private int finish() throws StorageException {
         for (WriteWork done : batch) {
             release(done);
             Check.that(finished.offer(done), "more writes came back than were handed out");
         }
         int count = batch.size();
         batch.clear();
-        wakeLoop.run();
         return count;
     }
 

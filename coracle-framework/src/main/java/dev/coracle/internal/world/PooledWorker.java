@@ -1,0 +1,106 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.World;
+import dev.coracle.node.Agent;
+import dev.coracle.node.Clock;
+import dev.coracle.node.host.HostPools;
+import java.util.function.Consumer;
+
+/** A worker without a thread of its own: a serial queue whose tasks run on one of a host's pools. */
+final class PooledWorker implements World.Worker, Agent {
+    private final String name;
+    private final Consumer<Throwable> onError;
+
+    /** Guarded by itself. */
+    private final TaskQueue tasks;
+
+    private volatile Runnable wakeUp = () -> {};
+    private volatile Runnable leavePool = () -> {};
+
+    private PooledWorker(String name, Clock clock, Consumer<Throwable> onError) {
+        this.name = name;
+        this.onError = onError;
+        this.tasks = new TaskQueue(clock);
+    }
+
+    static World.Worker start(
+            HostPools pools, HostPools.Kind kind, String name, Clock clock, Consumer<Throwable> onError) {
+        PooledWorker worker = new PooledWorker(name, clock, onError);
+        worker.leavePool = pools.add(kind, worker, onError);
+        return worker;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        add(task, 0, 0);
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        add(task, delayNanos, 0);
+    }
+
+    @Override
+    public void repeat(Runnable task, long periodNanos) {
+        add(task, periodNanos, periodNanos);
+    }
+
+    private void add(Runnable task, long delayNanos, long periodNanos) {
+        boolean first;
+        synchronized (tasks) {
+            first = tasks.add(task, delayNanos, periodNanos);
+        }
+        if (first) {
+            wakeUp.run();
+        }
+    }
+
+    @Override
+    public int doWork(long nowNanos) {
+        Runnable due;
+        boolean closed;
+        synchronized (tasks) {
+            due = tasks.takeDue();
+            closed = tasks.isClosed();
+        }
+        if (due == null) {
+            if (closed) {
+                leavePool.run();
+            }
+            return 0;
+        }
+        try {
+            // An interrupt that a task has left would disturb the next one.
+            Thread.interrupted();
+            due.run();
+        } catch (Throwable thrown) {
+            RealWorker.report(onError, thrown);
+        }
+        return 1;
+    }
+
+    @Override
+    public long restNanos(long nowNanos) {
+        synchronized (tasks) {
+            return tasks.waitNanos();
+        }
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public void onWork(Runnable newWakeUp) {
+        wakeUp = newWakeUp;
+    }
+
+    @Override
+    public void close() {
+        synchronized (tasks) {
+            tasks.close();
+        }
+        wakeUp.run();
+    }
+}

@@ -1,0 +1,132 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.Heap;
+import dev.coracle.World;
+import dev.coracle.node.Clock;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.host.HostPools;
+import dev.coracle.node.host.HostPools.Kind;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the work of a host's groups on its {@link HostPools}. */
+final class RealPools implements World.Pools {
+    /**
+     * How long a stop may wait for a thread before it gets one of its own. Stops run the application's callbacks, which may
+     * wait for other stops, and so may hold all threads of the pool for ever.
+     */
+    private static final long STOP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final World.Threads unshared;
+    private final Clock clock;
+    private final HostPools pools;
+
+    RealPools(World.Threads unshared, String name, Clock clock, Consumer<Throwable> onError) {
+        this.unshared = unshared;
+        this.clock = clock;
+        this.pools = new HostPools(name, clock, onError);
+    }
+
+    @Override
+    public World.Threads forGroup(String group, boolean reserved) {
+        return new GroupThreads(group, reserved, task -> pools.execute(Kind.CALLBACK, task));
+    }
+
+    @Override
+    public void start(LogStore log, Runnable flush) {
+        pools.start(log, flush);
+    }
+
+    @Override
+    public void close() {
+        pools.close();
+    }
+
+    private final class GroupThreads implements World.Threads {
+        private final String group;
+        private final boolean reserved;
+        private final Executor dependents;
+
+        GroupThreads(String group, boolean reserved, Executor dependents) {
+            this.group = group;
+            this.reserved = reserved;
+            this.dependents = dependents;
+        }
+
+        @Override
+        public AutoCloseable run(RaftNode node, NodeConfig config, Clock nodeClock, Consumer<Throwable> onError) {
+            return pools.run(node, config, reserved, onError);
+        }
+
+        @Override
+        public World.Worker worker(String name) {
+            return worker(name, RealWorker.logging(name + " of group " + group));
+        }
+
+        @Override
+        public World.Worker worker(String name, Consumer<Throwable> onError) {
+            return PooledWorker.start(pools, poolOf(name), name, clock, onError);
+        }
+
+        /** A worker's name tells what it runs. Timers must fire although state machines or listeners block. */
+        private Kind poolOf(String worker) {
+            if (worker.startsWith("coracle-listener")) {
+                return Kind.APPLY;
+            }
+            boolean timer = worker.startsWith("coracle-timer") || worker.equals("coracle-store-timer");
+            return reserved || timer ? Kind.RESERVED : Kind.SLOW;
+        }
+
+        @Override
+        public void runToEnd(String name, Runnable task) {
+            if (reserved) {
+                // The root group's stop waits for the others, and keeps the process alive until the log is closed.
+                unshared.runToEnd(name, task);
+                return;
+            }
+            World.Worker timer = worker("coracle-timer-stop");
+            AtomicReference<@Nullable Runnable> unclaimed = new AtomicReference<>(task);
+            Runnable once = () -> {
+                Runnable claimed = unclaimed.getAndSet(null);
+                if (claimed != null) {
+                    timer.close();
+                    claimed.run();
+                }
+            };
+            try {
+                timer.repeat(() -> unshared.runToEnd(name, once), STOP_PATIENCE_NANOS);
+                pools.execute(Kind.SLOW, once);
+            } catch (OutOfMemoryError e) {
+                // The caller runs the task itself.
+                timer.close();
+                throw e;
+            }
+        }
+
+        @Override
+        public Executor dependents() {
+            return dependents;
+        }
+
+        @Override
+        public World.Threads reserved() {
+            return new GroupThreads(group, reserved, unshared.reserved().dependents());
+        }
+
+        @Override
+        public void await(CompletableFuture<?> future) throws InterruptedException {
+            unshared.await(future);
+        }
+
+        @Override
+        public Heap heap() {
+            return unshared.heap();
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package dev.coracle.node.host;
+
+import dev.coracle.node.Agent;
+import dev.coracle.node.Clock;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.internal.apply.Applier;
+import dev.coracle.node.internal.base.ApplicationAgent;
+import dev.coracle.node.internal.loop.Loop;
+import dev.coracle.node.internal.pool.AgentPool.Handle;
+import dev.coracle.node.internal.pool.Rounds;
+import dev.coracle.node.internal.pool.SharedWrites;
+import dev.coracle.node.internal.pool.SnapshotPermits;
+import dev.coracle.node.internal.snapshot.SnapshotWriter;
+import dev.coracle.node.internal.storage.EntryReader;
+import dev.coracle.node.internal.storage.StorageWriter;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The two agents that run the event loops and the storage writers of all nodes of a host. They have no threads:
+ * {@link HostPools} gives each a thread, and a simulation gives them turns. Neither needs a turn unless it is woken or its
+ * {@link Agent#restNanos} have passed.
+ */
+public final class HostAgents {
+    private final Clock clock;
+    private final Rounds loops;
+    private final SharedWrites writes;
+    private final SnapshotPermits permits = new SnapshotPermits();
+
+    /**
+     * Creates the agents. The caller runs them, and the log's housekeeping.
+     *
+     * @param log its {@code sync} makes the writes of all nodes durable
+     * @param flush sends the messages of all nodes, after each round of their event loops
+     * @param onError receives the failure of a sync or a flush
+     */
+    public HostAgents(LogStore log, Runnable flush, Clock clock, Consumer<Throwable> onError) {
+        this.clock = clock;
+        loops = new Rounds("loop", clock, true, flush, onError);
+        writes = new SharedWrites(log, loops, clock, onError);
+    }
+
+    /** Returns the agent that runs every ready event loop, and then flushes once. It never blocks. */
+    public Agent loops() {
+        return loops;
+    }
+
+    /** Returns the agent that runs every ready storage writer, around one sync. */
+    public Agent storage() {
+        return writes.agent();
+    }
+
+    /**
+     * Starts to run a node's event loop and storage writer. The caller runs the three agents of the result.
+     *
+     * @param onError receives what an agent throws past the node
+     */
+    public Node add(RaftNode node, NodeConfig config, Consumer<Throwable> onError) {
+        return new Node(node, config, onError);
+    }
+
+    /** A node of the host. Its agents need no turns while they are idle. */
+    public final class Node {
+        final Applier applier;
+        final SnapshotWriter snapshotWriter;
+
+        private final Loop loop;
+        private final List<Agent> agents;
+        private final Agent limitedSnapshotWriter;
+        private final Handle loopHandle;
+        private final Handle writerHandle;
+
+        private Node(RaftNode node, NodeConfig config, Consumer<Throwable> onError) {
+            agents = node.agents();
+            applier = find(Applier.class);
+            snapshotWriter = find(SnapshotWriter.class);
+            limitedSnapshotWriter = permits.limit(snapshotWriter);
+            loop = find(Loop.class);
+            loopHandle = loops.addWithHelp(loop, Math.max(1, config.tickNanos() / 2), onError);
+            writerHandle = writes.add(find(StorageWriter.class), loopHandle, onError);
+        }
+
+        private <T> T find(Class<T> type) {
+            return type.cast(
+                    agents.stream().filter(type::isInstance).findFirst().orElseThrow());
+        }
+
+        /** Returns the agent that runs the state machine. */
+        public Agent applier() {
+            return applier;
+        }
+
+        /** Returns the agent that writes snapshots. Two of a host's nodes write one at once. */
+        public Agent snapshotWriter() {
+            return limitedSnapshotWriter;
+        }
+
+        /** Returns the agent that reads old entries. */
+        public Agent entryReader() {
+            return find(EntryReader.class);
+        }
+
+        /**
+         * Takes a closed node out of the rounds, and lets its agents clean up on the calling thread. Waits for a round
+         * in progress. The caller must have stopped running the node's other agents.
+         */
+        public void close() {
+            loopHandle.withdraw();
+            writerHandle.withdraw();
+            loopHandle.awaitEnd();
+            writerHandle.awaitEnd();
+            // The loop comes first, because it fails the open requests.
+            loop.doWork(clock.nanoTime());
+            cleanUp(applier);
+            cleanUp(snapshotWriter);
+        }
+
+        private void cleanUp(ApplicationAgent agent) {
+            if (!agent.isAbandoned()) {
+                agent.doWork(clock.nanoTime());
+            }
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package dev.coracle.node.host;
+
+import static dev.coracle.node.internal.pool.AgentPool.FOREVER_NANOS;
+
+import dev.coracle.node.Agent;
+import dev.coracle.node.AgentRunner;
+import dev.coracle.node.Clock;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.internal.base.ApplicationAgent;
+import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.pool.AgentPool.Handle;
+import dev.coracle.node.internal.pool.GrowingPool;
+import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.raft.Check;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The threads of a host: one for all event loops, one for all storage writers, and a growing pool for each {@link Kind} of
+ * work that may block. Thread-safe.
+ */
+public final class HostPools implements AutoCloseable {
+    /** The pools. They are separate, so that work of one kind can wait for work of another. */
+    public enum Kind {
+        /** State machines and listeners. */
+        APPLY(Math.min(8, Runtime.getRuntime().availableProcessors()), 64),
+        /** Snapshots, reads of old entries, workers, and the stops of replicas. */
+        SLOW(4, 64),
+        /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
+        RESERVED(2, 64),
+        /** The callbacks of futures. */
+        CALLBACK(2, 256);
+
+        private final int baseThreads;
+        private final int maxThreads;
+
+        Kind(int baseThreads, int maxThreads) {
+            this.baseThreads = baseThreads;
+            this.maxThreads = maxThreads;
+        }
+    }
+
+    /** How long a node's stop waits for its state machine. */
+    private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;
+
+    /** The longest sleep of the log's housekeeping, which measures the free disk space. */
+    private static final long HOUSEKEEPING_NANOS = 1_000_000_000;
+
+    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+
+    private final String name;
+    private final Clock clock;
+    private final Consumer<Throwable> onError;
+    private final Map<Kind, GrowingPool> pools = new EnumMap<>(Kind.class);
+
+    // Set by start. Guarded by this.
+    private @Nullable HostAgents agents;
+    private @Nullable AgentRunner loops;
+    private @Nullable AgentRunner storage;
+    private @Nullable Handle housekeeping;
+    private boolean closed;
+
+    /**
+     * Creates the pools, which start their threads when they need them.
+     *
+     * @param name part of the threads' names
+     * @param onError receives a failure that must stop the host; it must not block
+     */
+    public HostPools(String name, Clock clock, Consumer<Throwable> onError) {
+        this.name = name;
+        this.clock = clock;
+        this.onError = onError;
+        for (Kind kind : Kind.values()) {
+            String threads = threadName(kind.name().toLowerCase(Locale.ROOT));
+            pools.put(kind, new GrowingPool(DaemonThreads.named(threads), clock, kind.baseThreads, kind.maxThreads));
+        }
+    }
+
+    private String threadName(String work) {
+        return "coracle-" + work + "-" + name;
+    }
+
+    private GrowingPool pool(Kind kind) {
+        return Objects.requireNonNull(pools.get(kind));
+    }
+
+    /** Starts the threads of the {@link HostAgents}, and the log's housekeeping. Called once. */
+    public synchronized void start(LogStore log, Runnable flush) {
+        Check.that(agents == null && !closed, "the pools were started or closed before");
+        HostAgents created = new HostAgents(log, flush, clock, onError);
+        loops = AgentRunner.start(threadName("loop"), created.loops(), clock, FOREVER_NANOS, onError);
+        storage = AgentRunner.start(threadName("storage"), created.storage(), clock, FOREVER_NANOS, onError);
+        housekeeping = pool(Kind.RESERVED).add(log.housekeeping(), HOUSEKEEPING_NANOS, onError);
+        agents = created;
+    }
+
+    /**
+     * Runs an agent on a pool, whenever it is woken or its {@link Agent#restNanos} have passed.
+     *
+     * @param onAgentError called if the agent throws, which removes it
+     * @return what removes the agent after one more call of {@code doWork}, without waiting
+     */
+    public Runnable add(Kind kind, Agent agent, Consumer<Throwable> onAgentError) {
+        return pool(kind).add(agent, FOREVER_NANOS, onAgentError)::finish;
+    }
+
+    /** Runs a task on a pool. */
+    public void execute(Kind kind, Runnable task) {
+        pool(kind).execute(task);
+    }
+
+    /**
+     * Runs a node's agents, except for its housekeeping.
+     *
+     * @param reserved whether the node gets an applier thread of its own, and the reserved pool for its slow work
+     * @return a handle whose {@code close} stops the node and waits for its agents. It abandons those that are inside the
+     *     state machine after five seconds, and needs no free thread of the pool for slow work.
+     */
+    public synchronized AutoCloseable run(
+            RaftNode node, NodeConfig config, boolean reserved, Consumer<Throwable> onNodeError) {
+        if (agents == null || closed) {
+            throw new IllegalStateException("the host's pools are not running, so no node can start");
+        }
+        try {
+            return new RunningNode(node, agents.add(node, config, onNodeError), reserved, onNodeError);
+        } catch (RuntimeException | Error e) {
+            // Some of its agents may be running.
+            node.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Waits until log and network are no longer used. All nodes must have stopped. Other agents and tasks still run, and
+     * their threads end when they are idle.
+     */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (housekeeping != null) {
+            housekeeping.withdraw();
+            housekeeping.awaitEnd();
+        }
+        if (storage != null) {
+            storage.close();
+        }
+        if (loops != null) {
+            loops.close();
+        }
+        pools.values().forEach(GrowingPool::close);
+    }
+
+    private final class RunningNode implements AutoCloseable {
+        private final RaftNode node;
+        private final HostAgents.Node hosted;
+        private final Consumer<Throwable> onNodeError;
+        private final Handle snapshotWriter;
+        private final Handle entryReader;
+
+        // Exactly one of them is set.
+        private final @Nullable AgentRunner ownApplier;
+        private final @Nullable Handle pooledApplier;
+
+        RunningNode(RaftNode node, HostAgents.Node hosted, boolean reserved, Consumer<Throwable> onNodeError) {
+            this.node = node;
+            this.hosted = hosted;
+            this.onNodeError = onNodeError;
+            GrowingPool slow = pool(reserved ? Kind.RESERVED : Kind.SLOW);
+            snapshotWriter = slow.add(hosted.snapshotWriter(), FOREVER_NANOS, onNodeError);
+            entryReader = slow.add(hosted.entryReader(), FOREVER_NANOS, onNodeError);
+            hosted.applier.onRealThread();
+            ownApplier = reserved
+                    ? AgentRunner.start(threadName("own-apply"), hosted.applier, clock, FOREVER_NANOS, onNodeError)
+                    : null;
+            pooledApplier = reserved ? null : pool(Kind.APPLY).add(hosted.applier, FOREVER_NANOS, onNodeError);
+        }
+
+        @Override
+        public void close() {
+            node.close();
+            long deadlineNanos = clock.nanoTime() + CLOSE_TIMEOUT_NANOS;
+            if (pooledApplier != null) {
+                pooledApplier.finish();
+            }
+            entryReader.withdraw();
+            snapshotWriter.withdraw();
+            if (awaitOrAbandon(snapshotWriter, hosted.snapshotWriter, deadlineNanos)) {
+                // Its last call closes the state machine's views, which may hang. The slow pool may be full of stops.
+                GrowingPool pool = pool(pooledApplier == null ? Kind.RESERVED : Kind.APPLY);
+                Handle lastCall = pool.add(hosted.snapshotWriter, FOREVER_NANOS, onNodeError);
+                lastCall.finish();
+                awaitOrAbandon(lastCall, hosted.snapshotWriter, deadlineNanos);
+            }
+            if (pooledApplier != null) {
+                awaitOrAbandon(pooledApplier, hosted.applier, deadlineNanos);
+            }
+            if (ownApplier != null) {
+                ownApplier.close();
+            }
+            entryReader.awaitEnd();
+            hosted.close();
+        }
+
+        /** Returns false if the agent had to be abandoned. */
+        private boolean awaitOrAbandon(Handle handle, ApplicationAgent agent, long deadlineNanos) {
+            if (!agent.isAbandoned() && !handle.awaitEnd(deadlineNanos)) {
+                agent.abandon();
+                Thread thread = handle.runner();
+                LOGGER.warn(
+                        "closing node {} does not wait any longer for its worker {}, which is at {}",
+                        Long.toUnsignedString(node.id()),
+                        agent.name(),
+                        thread == null ? "the queue for a thread" : List.of(thread.getStackTrace()));
+            }
+            return !agent.isAbandoned();
+        }
+    }
+}

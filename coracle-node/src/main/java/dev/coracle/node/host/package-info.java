@@ -1,0 +1,5 @@
+/** Runs the many nodes of a host on few threads. The package is exported only to Coracle's own modules, and is not API. */
+@NullMarked
+package dev.coracle.node.host;
+
+import org.jspecify.annotations.NullMarked;

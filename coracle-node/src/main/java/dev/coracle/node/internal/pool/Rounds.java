@@ -1,0 +1,135 @@
+package dev.coracle.node.internal.pool;
+
+import dev.coracle.node.Agent;
+import dev.coracle.node.Clock;
+import dev.coracle.node.transport.Burst;
+import java.util.function.Consumer;
+
+/**
+ * An agent that runs other agents in rounds. A round gives a turn to every agent that was ready at its start, and then
+ * runs one action for all of them, such as a flush or a sync. An agent counts as running until that action has ended.
+ */
+public final class Rounds extends AgentPool implements Agent {
+    /** The second call usually finds nothing to do, which saves a further round. */
+    private static final int CALLS_PER_TURN = 2;
+
+    private final String name;
+    private final boolean acceptsHelp;
+    private final Runnable endOfRound;
+    private final Consumer<Throwable> onError;
+
+    private volatile Runnable wakeUp = () -> {};
+
+    /** Lets the caller run a round, now or at the end of its {@link Burst}. Only wakes if that was never offered. */
+    private volatile Runnable help = () -> wakeUp.run();
+
+    /**
+     * Creates rounds without agents.
+     *
+     * @param acceptsHelp whether other threads may run a round; if so, neither agents nor action may block
+     * @param onError called if {@code endOfRound} throws; the rounds go on
+     */
+    public Rounds(String name, Clock clock, boolean acceptsHelp, Runnable endOfRound, Consumer<Throwable> onError) {
+        super(clock);
+        this.name = name;
+        this.acceptsHelp = acceptsHelp;
+        this.endOfRound = endOfRound;
+        this.onError = onError;
+    }
+
+    /** Like {@link #add}, and lets those who {@linkplain Agent#onHelp help} the agent run a round. */
+    public Handle addWithHelp(Agent agent, long maxSleepNanos, Consumer<Throwable> onAgentError) {
+        Handle handle = new Handle(agent, maxSleepNanos, onAgentError);
+        agent.onHelp(() -> {
+            handle.wake(false);
+            help();
+        });
+        start(handle);
+        return handle;
+    }
+
+    /** Makes an agent ready for the next round. The caller must call {@link #help} afterwards. */
+    void queue(Handle handle) {
+        handle.wake(false);
+    }
+
+    /** Ensures that a round follows, if possible on the calling thread. */
+    void help() {
+        help.run();
+    }
+
+    @Override
+    void dispatch() {
+        wakeUp.run();
+    }
+
+    @Override
+    public int doWork(long nowNanos) {
+        Handle round;
+        synchronized (lock) {
+            while (maybeFireTimer(nowNanos)) {}
+            round = first;
+            while (takeFirst() != null) {}
+        }
+        if (round == null) {
+            return 0;
+        }
+        for (Handle handle = round; handle != null; handle = handle.next) {
+            handle.turn(CALLS_PER_TURN);
+        }
+        try {
+            endOfRound.run();
+        } catch (Throwable cause) {
+            report(onError, cause);
+        }
+        synchronized (lock) {
+            while (round != null) {
+                Handle next = round.next;
+                settle(round);
+                round = next;
+            }
+            return first == null ? 0 : 1;
+        }
+    }
+
+    @Override
+    public long restNanos(long nowNanos) {
+        synchronized (lock) {
+            long nanos = untilTimer(nowNanos);
+            return nanos >= FOREVER_NANOS ? Long.MAX_VALUE : nanos;
+        }
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public void onWork(Runnable newWakeUp) {
+        wakeUp = newWakeUp;
+    }
+
+    @Override
+    public void onHelp(Runnable runRound) {
+        if (!acceptsHelp) {
+            return;
+        }
+        Burst.Flush round = new Burst.Flush() {
+            @Override
+            public void flush() {
+                wakeUp.run();
+            }
+
+            @Override
+            public void flushAtEnd() {
+                runRound.run();
+            }
+        };
+        help = () -> {
+            if (!Burst.deferBehindOthers(round)) {
+                runRound.run();
+            }
+        };
+    }
+}

@@ -1,0 +1,123 @@
+package dev.coracle.node.internal.pool;
+
+import dev.coracle.node.Agent;
+import dev.coracle.node.Clock;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.internal.pool.AgentPool.Handle;
+import dev.coracle.node.internal.storage.StorageWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the storage writers of many nodes around one sync. In a round, every ready writer appends its batch. Then the
+ * shared log is synced once, and only then do the writers report their batches as durable.
+ */
+public final class SharedWrites {
+    /** How soon a write is tried again if the log had no room. Nothing announces that a full disk has room again. */
+    private static final long RETRY_NANOS = 20_000_000;
+
+    private final LogStore log;
+    private final Rounds loops;
+    private final Rounds rounds;
+    private final Consumer<Throwable> onError;
+
+    /** The writers that have appended a batch in this round. Confined to the rounds, like the next field. */
+    private final List<Writer> appended = new ArrayList<>();
+
+    /** Why a sync failed. Invariant: no write is reported afterwards, since a later sync proves nothing about it. */
+    private @Nullable Throwable failure;
+
+    /**
+     * Creates the rounds of the writers.
+     *
+     * @param loops runs the event loops of the writers' nodes
+     * @param onError called once if a sync fails
+     */
+    public SharedWrites(LogStore log, Rounds loops, Clock clock, Consumer<Throwable> onError) {
+        this.log = log;
+        this.loops = loops;
+        this.onError = onError;
+        rounds = new Rounds("storage", clock, false, this::syncAndFinish, onError);
+    }
+
+    /** Returns the agent that runs the rounds. */
+    public Agent agent() {
+        return rounds;
+    }
+
+    /** Adds the writer of the node whose event loop is {@code loop}. */
+    public Handle add(StorageWriter writer, Handle loop, Consumer<Throwable> onWriterError) {
+        return rounds.add(new Writer(writer, loop), AgentPool.FOREVER_NANOS, onWriterError);
+    }
+
+    private void syncAndFinish() {
+        if (appended.isEmpty()) {
+            return;
+        }
+        sync();
+        // No iterator: the heap may be full.
+        for (int i = 0; i < appended.size(); i++) {
+            Writer each = appended.get(i);
+            each.writer.finishBatch(failure);
+            loops.queue(each.loop);
+        }
+        appended.clear();
+        loops.help();
+    }
+
+    private void sync() {
+        boolean commit = false;
+        boolean wanted = false;
+        for (int i = 0; i < appended.size(); i++) {
+            commit |= appended.get(i).writer.needsCommitSync();
+            wanted |= appended.get(i).writer.needsSync();
+        }
+        try {
+            if (failure == null && commit) {
+                log.syncCommit();
+            } else if (failure == null && wanted) {
+                log.sync();
+            }
+        } catch (Throwable cause) {
+            failure = cause;
+            AgentPool.report(onError, cause);
+        }
+    }
+
+    /** The first half of a writer's work. */
+    private final class Writer implements Agent {
+        private final StorageWriter writer;
+        private final Handle loop;
+
+        Writer(StorageWriter writer, Handle loop) {
+            this.writer = writer;
+            this.loop = loop;
+        }
+
+        /** Returns 0, because a writer has only one batch in a round. It wakes itself if it has more to write. */
+        @Override
+        public int doWork(long nowNanos) {
+            if (writer.maybeAppendBatch()) {
+                appended.add(this);
+            }
+            return 0;
+        }
+
+        @Override
+        public long restNanos(long nowNanos) {
+            return writer.waitsForRoom() ? RETRY_NANOS - Math.floorMod(nowNanos, RETRY_NANOS) : Long.MAX_VALUE;
+        }
+
+        @Override
+        public String name() {
+            return writer.name();
+        }
+
+        @Override
+        public void onWork(Runnable wakeUp) {
+            writer.onWork(wakeUp);
+        }
+    }
+}
