@@ -5,9 +5,12 @@ import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.StoredHost;
 import dev.coracle.internal.directory.StoredMembers;
 import dev.coracle.internal.raftify.RaftifyFormat;
 import dev.coracle.internal.state.Envelope;
@@ -31,6 +34,8 @@ import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalContents;
 import dev.coracle.wal.WalLocation;
 import dev.coracle.wal.WalVerdict;
+import dev.coracle.wal.shared.HostContents;
+import dev.coracle.wal.shared.LogContents;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -39,6 +44,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -68,6 +74,9 @@ public final class Inspector<C> {
 
     /** The inspectors for other kinds of clusters, by the kind's text. */
     private final SortedMap<String, Inspector<?>> others;
+
+    /** The group that is shown of a host; null for the root group. */
+    private final @Nullable String group;
 
     private final Disk disk = new FileDisk();
 
@@ -101,23 +110,25 @@ public final class Inspector<C> {
 
     /** Decodes commands with {@code codec}, and prints them as {@code formatter} does. */
     public Inspector(Codec<C> codec, EntryFormatter<? super C> formatter) {
-        this(codec, formatter, null, new TreeMap<>());
+        this(codec, formatter, null, new TreeMap<>(), null);
     }
 
     private Inspector(
             Codec<C> codec,
             EntryFormatter<? super C> formatter,
             @Nullable SnapshotFormatter snapshotFormatter,
-            SortedMap<String, Inspector<?>> others) {
+            SortedMap<String, Inspector<?>> others,
+            @Nullable String group) {
         this.codec = codec;
         this.formatter = formatter;
         this.snapshotFormatter = snapshotFormatter;
         this.others = others;
+        this.group = group;
     }
 
     /** Returns an inspector whose {@link #metadata} also sums up the newest snapshot of a state on the heap. */
     public Inspector<C> withSnapshots(SnapshotFormatter snapshots) {
-        return new Inspector<>(codec, formatter, snapshots, others);
+        return new Inspector<>(codec, formatter, snapshots, others, group);
     }
 
     /**
@@ -127,17 +138,29 @@ public final class Inspector<C> {
     public Inspector<C> or(ClusterKind kind, Inspector<?> other) {
         SortedMap<String, Inspector<?>> more = new TreeMap<>(others);
         more.put(kind.toString(), other);
-        return new Inspector<>(codec, formatter, snapshotFormatter, more);
+        return new Inspector<>(codec, formatter, snapshotFormatter, more, group);
     }
 
-    /** The inspectors to try on a directory, in order. */
-    private List<Inspector<?>> candidates(@Nullable ClusterFile file) {
-        if (file == null) {
+    /**
+     * Returns an inspector that shows one group of a {@link RaftHost}'s directory, and not its root group.
+     *
+     * @param name such as {@code orders} or {@code carts/7}
+     */
+    public Inspector<C> group(String name) {
+        return new Inspector<>(codec, formatter, snapshotFormatter, others, name);
+    }
+
+    /** The inspectors to try on a log, in order. */
+    private List<Inspector<?>> candidates(Shown shown) {
+        if (shown.file == null) {
             return List.of(this);
         }
-        return file.kind().equals(Kinds.NONE)
+        if (shown.kind.equals(Kinds.HOST)) {
+            return List.of(new Inspector<>(CatalogueCommand.CODEC, CatalogueCommand::toString));
+        }
+        return shown.kind.equals(Kinds.NONE)
                 ? Stream.concat(Stream.of(this), others.values().stream()).toList()
-                : List.of(others.getOrDefault(file.kind(), this));
+                : List.of(others.getOrDefault(shown.kind, this));
     }
 
     /**
@@ -152,14 +175,13 @@ public final class Inspector<C> {
      * @return the status for the process
      */
     public int logs(Path directory, Format format, long from, long to, PrintWriter out, Consumer<String> notes) {
-        return read(directory, notes, (location, contents) -> {
-            @Nullable ClusterFile file = ownFile(location, notes);
-            @Nullable LogFormat logFormat = file == null ? null : formatOf(file);
-            List<Inspector<?>> decoders = candidates(file);
+        return read(directory, notes, shown -> {
+            @Nullable LogFormat logFormat = shown.file == null ? null : formatOf(shown.file);
+            List<Inspector<?>> decoders = candidates(shown);
             if (!format.json) {
                 out.print(row("index", "type", "data", "term"));
             }
-            contents.entries(from, to, entry -> {
+            shown.log.entries().read(from, to, entry -> {
                 String data = format.raw ? hex(bytes(entry)) : text(entry, logFormat, decoders);
                 out.print(
                         format.json
@@ -175,7 +197,7 @@ public final class Inspector<C> {
     }
 
     /**
-     * Prints the hard state, the newest snapshot, the members and what the log spans.
+     * Prints the hard state, the newest snapshot, the members and what the log spans. Of a host, it also lists the groups.
      *
      * @param directory a data directory or a log
      * @param format how; raw numbers of members instead of their addresses
@@ -184,13 +206,9 @@ public final class Inspector<C> {
      * @return the status for the process
      */
     public int metadata(Path directory, Format format, PrintWriter out, Consumer<String> notes) {
-        return read(directory, notes, (location, contents) -> {
-            @Nullable ClusterFile file = ownFile(location, notes);
-            Head head = head(location, contents, file, notes);
-            out.print(
-                    format.json
-                            ? metadataJson(contents, file, head, notes)
-                            : metadataText(contents, file, head, format, notes));
+        return read(directory, notes, shown -> {
+            Head head = head(shown, notes);
+            out.print(format.json ? metadataJson(shown, head, notes) : metadataText(shown, head, format, notes));
             out.flush();
         });
     }
@@ -206,13 +224,62 @@ public final class Inspector<C> {
         return new Checkpoints(files, FileSnapshotStore.forReading(files, snapshots, 0)).findDamage();
     }
 
+    /**
+     * Returns the directory of each group that a {@link RaftHost} has a replica of, by name. It holds the replica's snapshots
+     * and older entries, and may not exist yet. The host may be running.
+     *
+     * @throws StorageException if this is no host's directory, or its journal or root group cannot be read
+     */
+    public static Map<String, Path> groupDirectories(Path dataDirectory) throws StorageException {
+        StoredHost host = StoredHost.read(new FileDisk(), dataDirectory);
+        return host.groups().stream().collect(Collectors.toMap(name -> name, host::directoryOf));
+    }
+
     /** What to do with a log that was found. */
     private interface Action {
-        void on(WalLocation location, WalContents contents) throws StorageException, IOException;
+        void on(Shown shown) throws StorageException, IOException;
+    }
+
+    /**
+     * A log and its surroundings.
+     *
+     * @param file null in a directory of somebody else
+     * @param host null unless the directory is a host's
+     * @param group null unless it is one of that host's groups
+     */
+    private record Shown(
+            LogContents log,
+            @Nullable ClusterFile file,
+            String kind,
+            @Nullable StoredHost host,
+            @Nullable String group) {}
+
+    private int readHost(Path directory, Consumer<String> notes, Action action) throws StorageException, IOException {
+        StoredHost host = StoredHost.read(disk, directory);
+        notes.accept("found host " + directory);
+        host.notes().forEach(notes);
+        if (group == null) {
+            action.on(new Shown(host.root(), host.file(), Kinds.HOST, host, null));
+        } else if (host.groups().contains(group)) {
+            action.on(new Shown(
+                    host.log(group), host.file(), host.row(group).traits().kind(), host, group));
+        } else {
+            notes.accept("not a log: " + host.noSuchGroup(group));
+            return WalVerdict.NO_LOG.exitStatus();
+        }
+        return WalVerdict.SOUND.exitStatus();
     }
 
     private int read(Path directory, Consumer<String> notes, Action action) {
         try {
+            if (HostContents.isIn(disk, directory)) {
+                return readHost(directory, notes, action);
+            }
+            if (group != null) {
+                notes.accept(
+                        "not a log: " + directory + " is not a host's directory, so it has no group \"" + group + "\"");
+                return WalVerdict.NO_LOG.exitStatus();
+            }
             Optional<WalLocation> location = WalLocation.find(disk, directory, null);
             if (location.isEmpty()) {
                 notes.accept("not a log: there is none in " + directory + ", nor in wal or member/wal there");
@@ -221,7 +288,13 @@ public final class Inspector<C> {
             notes.accept("found " + location.get().describe());
             try (WalContents contents = WalContents.read(disk, location.get())) {
                 contents.notes().forEach(notes);
-                action.on(location.get(), contents);
+                ClusterFile file = ownFile(location.get(), notes);
+                action.on(new Shown(
+                        LogContents.of(location.get(), contents),
+                        file,
+                        file == null ? Kinds.NONE : file.kind(),
+                        null,
+                        null));
                 contents.damage()
                         .ifPresent(damage -> notes.accept("damaged, what stands behind is not shown: " + damage));
                 return (contents.damage().isEmpty() ? WalVerdict.SOUND : WalVerdict.DAMAGED).exitStatus();
@@ -241,8 +314,9 @@ public final class Inspector<C> {
         return logFormat == null ? EtcdConfChangeCodec.INSTANCE : logFormat.changes();
     }
 
-    private static ConfState membersOf(WalContents contents, @Nullable ClusterFile file, Consumer<String> notes)
-            throws StorageException, IOException {
+    private static ConfState membersOf(Shown shown, Consumer<String> notes) throws StorageException, IOException {
+        LogContents contents = shown.log;
+        ClusterFile file = shown.file;
         if (file == null) {
             return StoredMembers.at(contents, ConfState.EMPTY, changes(null), notes);
         }
@@ -265,33 +339,34 @@ public final class Inspector<C> {
         }
     }
 
-    private Head head(WalLocation location, WalContents contents, @Nullable ClusterFile file, Consumer<String> notes) {
-        SnapshotMetadata snapshot = contents.snapshot();
-        if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0 || !location.hasSnapshots()) {
+    private Head head(Shown shown, Consumer<String> notes) {
+        ClusterFile file = shown.file;
+        SnapshotMetadata snapshot = shown.log.snapshot();
+        if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0) {
             return Head.NONE;
         }
-        FileSnapshotStore snapshots = FileSnapshotStore.forReading(disk, location.snapshots(), 0);
+        FileSnapshotStore snapshots = FileSnapshotStore.forReading(disk, shown.log.snapshots(), 0);
         try (SnapshotStore.Source source =
                 CheckpointStore.forReading(disk, snapshots).open(0, new EntryId(snapshot.term(), snapshot.index()))) {
             InputStream data = source.data();
             SnapshotHead head = SnapshotHead.read(data);
-            return new Head(head.version(), head.checkpoint() ? null : summary(data, file, notes));
+            return new Head(head.version(), head.checkpoint() ? null : summary(data, shown, notes));
         } catch (StorageException | IOException e) {
             notes.accept("the newest snapshot cannot be read: " + e.getMessage());
             return Head.NONE;
         }
     }
 
-    private @Nullable String summary(InputStream state, ClusterFile file, Consumer<String> notes) {
+    private @Nullable String summary(InputStream state, Shown shown, Consumer<String> notes) {
         try {
-            for (Inspector<?> candidate : candidates(file)) {
+            for (Inspector<?> candidate : candidates(shown)) {
                 if (candidate.snapshotFormatter != null) {
                     return candidate.snapshotFormatter.format(state);
                 }
             }
         } catch (IOException | RuntimeException e) {
             // Without a kind, the state may well be another program's.
-            if (!file.kind().equals(Kinds.NONE)) {
+            if (!shown.kind.equals(Kinds.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }
         }
@@ -366,14 +441,18 @@ public final class Inspector<C> {
         return HexFormat.of().formatHex(data);
     }
 
-    private static String metadataText(
-            WalContents contents, @Nullable ClusterFile file, Head head, Format format, Consumer<String> notes)
+    private static String metadataText(Shown shown, Head head, Format format, Consumer<String> notes)
             throws StorageException, IOException {
+        LogContents contents = shown.log;
+        ClusterFile file = shown.file;
         StringBuilder text = new StringBuilder();
         if (file != null) {
             line(text, "Node", name(file));
-            if (!file.kind().equals(Kinds.NONE)) {
-                line(text, "Runs", Kinds.describe(file.kind()));
+            if (shown.group != null) {
+                line(text, "Group", shown.group);
+            }
+            if (!shown.kind.equals(Kinds.NONE)) {
+                line(text, "Runs", Kinds.describe(shown.kind));
             }
             if (!file.floor().isNone()) {
                 line(text, "Requires", file.floor().toString());
@@ -385,7 +464,7 @@ public final class Inspector<C> {
                 "HardState",
                 "term " + Long.toUnsignedString(state.term()) + ", vote " + Long.toUnsignedString(state.vote())
                         + ", commit " + state.commit());
-        line(text, "ConfState", members(membersOf(contents, file, notes), file, format));
+        line(text, "ConfState", members(membersOf(shown, notes), shown, format));
         SnapshotMetadata snapshot = contents.snapshot();
         line(
                 text,
@@ -393,7 +472,7 @@ public final class Inspector<C> {
                 snapshot.index() == 0
                         ? "none"
                         : "index " + snapshot.index() + ", term " + snapshot.term() + ", "
-                                + members(snapshot.confState(), file, format));
+                                + members(snapshot.confState(), shown, format));
         if (head.version != 0) {
             line(
                     text,
@@ -409,7 +488,12 @@ public final class Inspector<C> {
         }
         line(text, "First index", Long.toString(contents.firstIndex()));
         line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));
-        line(text, "Segments", Integer.toString(contents.segmentCount()));
+        line(text, shown.host == null ? "Segments" : "Entry files", Integer.toString(contents.files()));
+        if (shown.host != null && shown.group == null) {
+            for (String name : shown.host.groups()) {
+                line(text, "Group", name + ": " + shown.host.describe(name));
+            }
+        }
         return text.toString();
     }
 
@@ -422,47 +506,55 @@ public final class Inspector<C> {
                 + file.state().name().toLowerCase(Locale.ROOT) + ", at " + file.address();
     }
 
-    private static String members(ConfState state, @Nullable ClusterFile file, Format format) {
-        StringBuilder text = new StringBuilder("voters ").append(ids(state.voters(), file, format));
-        text.append(", learners ").append(ids(state.learners(), file, format));
+    private static String members(ConfState state, Shown shown, Format format) {
+        StringBuilder text = new StringBuilder("voters ").append(ids(state.voters(), shown, format));
+        text.append(", learners ").append(ids(state.learners(), shown, format));
         if (!state.votersOutgoing().isEmpty()) {
-            text.append(", outgoing voters ").append(ids(state.votersOutgoing(), file, format));
-            text.append(", next learners ").append(ids(state.learnersNext(), file, format));
+            text.append(", outgoing voters ").append(ids(state.votersOutgoing(), shown, format));
+            text.append(", next learners ").append(ids(state.learnersNext(), shown, format));
             text.append(state.autoLeave() ? ", leaves the joint configuration by itself" : "");
         }
         return text.toString();
     }
 
     /** The ids, with the addresses where the directory knows them. */
-    private static String ids(List<Long> ids, @Nullable ClusterFile file, Format format) {
+    private static String ids(List<Long> ids, Shown shown, Format format) {
+        ClusterFile file = shown.file;
         return ids.stream()
                 .map(id -> {
-                    String address =
-                            file == null || format.raw ? null : file.peers().get(id);
+                    String address = file == null || format.raw
+                            ? null
+                            : file.peers().get(shown.group == null ? id : ReplicaRow.hostOf(id));
                     return Long.toUnsignedString(id) + (address == null ? "" : "@" + address);
                 })
                 .collect(Collectors.joining(" ", "[", "]"));
     }
 
-    private static String metadataJson(
-            WalContents contents, @Nullable ClusterFile file, Head head, Consumer<String> notes)
+    private static String metadataJson(Shown shown, Head head, Consumer<String> notes)
             throws StorageException, IOException {
+        LogContents contents = shown.log;
+        ClusterFile file = shown.file;
         HardState state = contents.hardState();
         SnapshotMetadata snapshot = contents.snapshot();
         String node = file == null
                 ? ""
                 : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":" + quoted(file.clusterName())
                         + ",";
-        String kind = file == null || file.kind().equals(Kinds.NONE) ? "" : ",\"kind\":" + quoted(file.kind());
+        String kind = shown.kind.equals(Kinds.NONE) ? "" : ",\"kind\":" + quoted(shown.kind);
+        String groups = shown.host == null || shown.group != null
+                ? ""
+                : shown.host.groups().stream()
+                        .map(Inspector::quoted)
+                        .collect(Collectors.joining(",", ",\"groups\":[", "]"));
         return "{" + node + "\"hard_state\":{\"term\":" + Long.toUnsignedString(state.term()) + ",\"vote\":"
                 + Long.toUnsignedString(state.vote()) + ",\"commit\":" + state.commit() + "},\"conf_state\":"
-                + StatusJson.configuration(membersOf(contents, file, notes)) + ",\"snapshot\":{\"index\":"
+                + StatusJson.configuration(membersOf(shown, notes)) + ",\"snapshot\":{\"index\":"
                 + snapshot.index() + ",\"term\":" + Long.toUnsignedString(snapshot.term())
                 + (head.version == 0 ? "" : ",\"version\":" + head.version)
                 + (head.state == null ? "" : ",\"state\":" + quoted(head.state)) + ",\"conf_state\":"
                 + StatusJson.configuration(snapshot.confState()) + "},\"first_index\":" + contents.firstIndex()
                 + ",\"last_index\":" + contents.lastIndex() + ",\"last_term\":"
-                + Long.toUnsignedString(contents.lastTerm()) + kind + "}\n";
+                + Long.toUnsignedString(contents.lastTerm()) + kind + groups + "}\n";
     }
 
     /** As JSON has it. */

@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import dev.coracle.Inspector;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -55,19 +56,23 @@ public final class DescribeCommand implements Runnable {
             @Option(names = "--json", description = "Prints a JSON object a line.") boolean json,
             @Option(names = "--from", paramLabel = "I", defaultValue = "1", description = "The first index wanted.")
                     long from,
-            @Option(names = "--to", paramLabel = "I", description = "The last index wanted.") Long to) {
-        return inspector.logs(
-                directory,
-                new Inspector.Format(raw, json),
-                from,
-                to == null ? Long.MAX_VALUE : to,
-                spec.commandLine().getOut(),
-                note -> Work.note(spec, note));
+            @Option(names = "--to", paramLabel = "I", description = "The last index wanted.") Long to,
+            @Option(names = "--group", paramLabel = "NAME", description = "A group of a host; default: its root group.")
+                    String group) {
+        return inspectorOf(group)
+                .logs(
+                        directory,
+                        new Inspector.Format(raw, json),
+                        from,
+                        to == null ? Long.MAX_VALUE : to,
+                        spec.commandLine().getOut(),
+                        note -> Work.note(spec, note));
     }
 
     @Command(
             name = "metadata",
-            description = "Prints the hard state, the members, the newest snapshot and the last index.",
+            description =
+                    "Prints the hard state, the members, the newest snapshot and the last index; of a host, also its groups.",
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
@@ -78,9 +83,19 @@ public final class DescribeCommand implements Runnable {
     int metadata(
             @Parameters(paramLabel = "DIR", description = "A data directory or a log.") Path directory,
             @Option(names = "--raw", description = "Prints ids without addresses.") boolean raw,
-            @Option(names = "--json", description = "Prints a JSON object.") boolean json) {
-        return inspector.metadata(
-                directory, new Inspector.Format(raw, json), spec.commandLine().getOut(), note -> Work.note(spec, note));
+            @Option(names = "--json", description = "Prints a JSON object.") boolean json,
+            @Option(names = "--group", paramLabel = "NAME", description = "A group of a host; default: its root group.")
+                    String group) {
+        return inspectorOf(group)
+                .metadata(
+                        directory,
+                        new Inspector.Format(raw, json),
+                        spec.commandLine().getOut(),
+                        note -> Work.note(spec, note));
+    }
+
+    private Inspector<?> inspectorOf(@Nullable String group) {
+        return group == null ? inspector : inspector.group(group);
     }
 
     @Command(

@@ -9,6 +9,7 @@ import dev.coracle.wal.WalLocation;
 import dev.coracle.wal.WalRepair;
 import dev.coracle.wal.WalVerdict;
 import dev.coracle.wal.WalVerify;
+import dev.coracle.wal.shared.HostContents;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -67,6 +68,12 @@ public final class WalCommand implements Runnable {
                             description = "The snapshots; default: those of a data directory, none for a log.")
                     Path snapshots) {
         return Work.run(spec, () -> {
+            if (isHost(directory)) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        directory + " is a host's directory, whose shared log etcd cannot read. Print a group's entries"
+                                + " with: describe logs --group NAME " + directory);
+            }
             Path log = directory;
             Path first = snapshots;
             Optional<WalLocation> found = WalLocation.find(disk, directory, snapshots);
@@ -83,7 +90,7 @@ public final class WalCommand implements Runnable {
             name = "verify",
             description = {
                 "Tells whether a node would start with a log: by the rules of opening, which are stricter than etcd's."
-                        + " Only reads, takes no lock; the node may be running.",
+                        + " Only reads, takes no lock; the node may be running. Of a host, it names the damaged groups.",
             },
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit status:%n",
@@ -150,6 +157,13 @@ public final class WalCommand implements Runnable {
 
     /** Verifies a log, its snapshots, and the files of a checkpoint. */
     private WalVerify.Report check(Path directory, @Nullable Path snapshots) {
+        if (isHost(directory)) {
+            if (snapshots != null) {
+                throw new ParameterException(
+                        spec.commandLine(), "SNAPDIR: " + directory + " is a host's directory, so leave it out");
+            }
+            return HostCheck.verify(disk, directory);
+        }
         WalVerify.Report report = WalVerify.verify(disk, directory, snapshots);
         Optional<String> damage = report.usable()
                 ? Inspector.findCheckpointDamage(snapshots == null ? directory.resolve("snap") : snapshots)
@@ -164,6 +178,15 @@ public final class WalCommand implements Runnable {
         return new WalVerify.Report(WalVerdict.DAMAGED, false, lines);
     }
 
+    private boolean isHost(Path directory) {
+        try {
+            return HostContents.isIn(disk, directory);
+        } catch (IOException e) {
+            // The check of a member's log then reports that the directory is unreadable.
+            return false;
+        }
+    }
+
     private void explain(Path directory, WalVerify.Report report) {
         if (report.verdict() == WalVerdict.SOUND) {
             out().println("nothing to repair: start the node");
@@ -171,6 +194,11 @@ public final class WalCommand implements Runnable {
             out().println("nothing to wipe: as far as this could see, the node starts without what is damaged. Restore"
                     + " the file, or let the node take its next snapshot");
         } else {
+            if (isHost(directory)) {
+                out().println(
+                                "\nA host starts as long as its journal and its root group are sound, and runs all groups but"
+                                        + " the damaged ones. To get those back, treat the whole host as described below.");
+            }
             out().println("""
 
                     The node must not start with this log: what it has promised may be in the part that is lost.
@@ -192,8 +220,10 @@ public final class WalCommand implements Runnable {
     }
 
     private int wipe(Path directory) throws IOException, StorageException {
-        WalLocation location = WalLocation.find(disk, directory, null)
-                .orElseThrow(() -> new CommandFailedException("nothing was changed: the log is gone"));
+        WalLocation location = isHost(directory)
+                ? HostContents.locate(directory)
+                : WalLocation.find(disk, directory, null)
+                        .orElseThrow(() -> new CommandFailedException("nothing was changed: the log is gone"));
         Path target = WalRepair.wipe(disk, location);
         out().println("moved everything to " + target + ". Now let the node join its cluster again; delete that"
                 + " directory once it has");

@@ -20,7 +20,7 @@ public final class WalRepair {
     private static final String IDENTITY = "cluster";
 
     /** The parts of a data directory that may be links or mount points. */
-    private static final List<String> PARTS = List.of("wal", "snap", "checkpoints", "state");
+    private static final List<String> PARTS = List.of("wal", "snap", "checkpoints", "state", "log", "groups");
 
     private static final String SUFFIX = ".wiped-";
 
@@ -48,7 +48,9 @@ public final class WalRepair {
                     throw Damage.inUse(location.directory());
                 }
             }
-            segments = SegmentDirectory.lock(disk, location.log(), SegmentDirectory.names(disk, location.log()));
+            if (disk.exists(location.log())) {
+                segments = SegmentDirectory.lock(disk, location.log(), SegmentDirectory.names(disk, location.log()));
+            }
             return moveAside(disk, location);
         } catch (IOException e) {
             throw Damage.failed("move aside", location.directory(), e);
@@ -61,7 +63,13 @@ public final class WalRepair {
     /** A node that lost its log and kept its name would vote a second time in terms in which it has voted. */
     private static void requireWhole(Disk disk, WalLocation location) throws IOException, StorageException {
         Path parent = SegmentDirectory.parentOf(location.log());
-        if (!location.isDataDirectory() && disk.exists(parent.resolve(IDENTITY))) {
+        boolean named = location.isDataDirectory();
+        if (WalLocation.name(parent).equals("log") && !disk.exists(parent.resolve(IDENTITY))) {
+            // A host's journal is one level deeper.
+            named &= !location.log().equals(location.directory().resolve("wal"));
+            parent = SegmentDirectory.parentOf(parent);
+        }
+        if (!named && disk.exists(parent.resolve(IDENTITY))) {
             throw new StorageException(location.log() + " is a part of the data directory " + parent
                     + ": a node must not lose its log and stay who it is. Name the whole directory");
         }

@@ -12,7 +12,7 @@ import dev.coracle.raft.RaftConfig;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
-import dev.coracle.wal.WalContents;
+import dev.coracle.wal.shared.LogContents;
 import java.io.IOException;
 import java.util.function.Consumer;
 
@@ -57,10 +57,11 @@ public final class StoredMembers {
      * @param codec the encoding of configuration changes
      */
     public static ConfState at(
-            WalContents contents, ConfState initial, ConfChangeCodec codec, Consumer<String> warnings)
+            LogContents contents, ConfState initial, ConfChangeCodec codec, Consumer<String> warnings)
             throws StorageException, IOException {
         StoredMembers members = new StoredMembers(contents.snapshot(), initial, codec, warnings);
-        contents.entries(contents.snapshot().index() + 1, contents.hardState().commit(), members::apply);
+        contents.entries()
+                .read(contents.snapshot().index() + 1, contents.hardState().commit(), members::apply);
         return members.state;
     }
 

@@ -6,6 +6,7 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.raft.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -158,16 +159,25 @@ final class EntryFiles {
         return entries;
     }
 
-    /** Cuts a file to its valid length. The cut need not be durable, since nothing behind that length is ever read. */
-    void cut(long key, EntryFile file) throws GroupStorageException {
-        Path path = pathOf(key, file.first());
-        try (DiskFile open = disk.open(path, Disk.Mode.WRITE)) {
-            requireLength(open, file.length());
-            if (open.size() > file.length()) {
-                open.truncate(file.length());
+    /**
+     * Checks that a group's files have their valid lengths, and in the mode {@code WRITE} cuts them to those. A cut need
+     * not be durable, since nothing behind that length is ever read.
+     */
+    void reconcile(GroupLog group, Disk.Mode mode) throws GroupStorageException {
+        for (EntryFile file : group.files()) {
+            Path path = pathOf(group.key(), file.first());
+            try (DiskFile open = disk.open(path, mode)) {
+                requireLength(open, file.length());
+                if (mode == Disk.Mode.WRITE && open.size() > file.length()) {
+                    open.truncate(file.length());
+                }
+            } catch (IOException e) {
+                if (!(e instanceof NoSuchFileException) || file.last() > group.coveredIndex()) {
+                    throw failed(group.key(), "open", path, e);
+                }
+                // A release has no record, and deletes files that the summary still names.
+                group.release(0, file.last());
             }
-        } catch (IOException e) {
-            throw failed(key, "open", path, e);
         }
     }
 

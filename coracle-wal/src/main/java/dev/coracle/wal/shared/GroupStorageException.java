@@ -10,7 +10,7 @@ public final class GroupStorageException extends StorageException {
 
     GroupStorageException(long group, String problem, Throwable cause) {
         super(
-                "group " + group + " cannot use its log: " + problem + ". Other groups are not affected. Repair the"
+                "the replica with key " + group + " cannot use its log: " + problem + ". Repair the"
                         + " disk or restore the file and start the group again, or replace this host under a new id",
                 cause);
         this.group = group;

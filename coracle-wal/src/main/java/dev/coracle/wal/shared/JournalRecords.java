@@ -48,6 +48,11 @@ final class JournalRecords {
     }
 
     /** Applies the records of one journal entry to the groups, and returns their number. */
+    static int replay(Entry entry, Map<Long, GroupLog> groups) throws IOException {
+        byte[] data = entry.data();
+        return replay(data == null ? new byte[0] : data, groups);
+    }
+
     static int replay(byte[] data, Map<Long, GroupLog> groups) throws IOException {
         FieldReader in = new FieldReader(data);
         in.version(VERSION);

@@ -13,11 +13,9 @@ import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
@@ -100,13 +98,8 @@ final class Opening {
     }
 
     private void readSummary(SnapshotStore summaries, SnapshotMetadata summary) throws StorageException {
-        if (summary.index() == 0) {
-            return;
-        }
-        try (SnapshotStore.Source source = summaries.open(walGroup, summary.id())) {
-            for (GroupImage image : Summary.read(source.data())) {
-                groups.put(image.key(), new GroupLog(image));
-            }
+        try {
+            Summary.load(summaries, walGroup, summary, groups);
         } catch (IOException e) {
             throw unusable("the summary at index " + summary.index() + " in " + summaryDirectory, e);
         }
@@ -121,8 +114,8 @@ final class Opening {
                 List<Entry> page = wal.read(walGroup, next, last + 1, PAGE_BYTES);
                 FieldReader.expect(!page.isEmpty(), "this entry to exist");
                 for (Entry entry : page) {
-                    byte[] data = Objects.requireNonNullElse(entry.data(), new byte[0]);
-                    weight += data.length + (long) JournalRecords.replay(data, groups) * JournalRecords.HEAP_BYTES;
+                    weight += entry.payloadSize()
+                            + (long) JournalRecords.replay(entry, groups) * JournalRecords.HEAP_BYTES;
                     next++;
                 }
             }
@@ -143,26 +136,12 @@ final class Opening {
         }
         for (GroupLog group : new TreeMap<>(groups).values()) {
             try {
-                cutFiles(files, group);
+                files.reconcile(group, Disk.Mode.WRITE);
                 group.markDurable();
                 SharedHousekeeping.deleteUnused(files, group);
             } catch (GroupStorageException e) {
                 LOG.error("{}", e.getMessage());
                 group.setFailure(e);
-            }
-        }
-    }
-
-    private static void cutFiles(EntryFiles files, GroupLog group) throws GroupStorageException {
-        for (EntryFile file : group.files()) {
-            try {
-                files.cut(group.key(), file);
-            } catch (GroupStorageException e) {
-                if (!(e.getCause() instanceof NoSuchFileException) || file.last() > group.coveredIndex()) {
-                    throw e;
-                }
-                // A release has no record, and deletes files that the summary still names.
-                group.release(0, file.last());
             }
         }
     }

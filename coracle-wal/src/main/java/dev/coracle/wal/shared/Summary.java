@@ -1,5 +1,7 @@
 package dev.coracle.wal.shared;
 
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
 import dev.coracle.node.TermIndex;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -11,6 +13,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The format of the journal's snapshot, whose file has a checksum. It is a series of frames, each with its length in
@@ -46,6 +49,16 @@ final class Summary {
             writeChain(out, fields, group.chain());
             if (received != null) {
                 writeChain(out, fields, received.chain());
+            }
+        }
+    }
+
+    /** Adds the groups of a stored summary. The empty snapshot has none. */
+    static void load(SnapshotStore summaries, long walGroup, SnapshotMetadata summary, Map<Long, GroupLog> groups)
+            throws IOException, StorageException {
+        if (summary.index() > 0) {
+            try (SnapshotStore.Source source = summaries.open(walGroup, summary.id())) {
+                read(source.data()).forEach(image -> groups.put(image.key(), new GroupLog(image)));
             }
         }
     }

@@ -1,0 +1,98 @@
+package dev.coracle.commands;
+
+import dev.coracle.Inspector;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.WalVerdict;
+import dev.coracle.wal.WalVerify;
+import dev.coracle.wal.shared.HostContents;
+import dev.coracle.wal.shared.HostLayout;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.LogContents;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Verifies the files of a host, which may be running, and names the groups that are damaged. */
+final class HostCheck {
+    /** A running host deletes files, so only what is found this often in a row counts as damage. */
+    private static final int ATTEMPTS = 3;
+
+    private record Damage(String text, boolean stops) {}
+
+    private final Disk disk;
+    private final Path directory;
+    private final Map<Path, String> names = new TreeMap<>();
+
+    /** The keys that every attempt has found damaged. */
+    private final Map<Long, Damage> damaged = new TreeMap<>();
+
+    private HostCheck(Disk disk, Path directory) {
+        this.disk = disk;
+        this.directory = directory;
+    }
+
+    /** Verifies a host's directory. It is usable if the host and all its replicas would start. */
+    static WalVerify.Report verify(Disk disk, Path directory) {
+        return new HostCheck(disk, directory).run();
+    }
+
+    private WalVerify.Report run() {
+        List<String> lines = new ArrayList<>(List.of("host " + directory));
+        int groups;
+        try {
+            HostContents host = HostContents.read(disk, directory);
+            lines.addAll(host.notes());
+            groups = Math.max(0, host.keys().size() - 1);
+            findNames(lines);
+            check(host, host.keys());
+            for (int attempt = 1; attempt < ATTEMPTS && !damaged.isEmpty(); attempt++) {
+                check(HostContents.read(disk, directory), List.copyOf(damaged.keySet()));
+            }
+        } catch (StorageException e) {
+            lines.add("damaged: " + e.getMessage());
+            return new WalVerify.Report(WalVerdict.DAMAGED, false, lines);
+        }
+        if (damaged.isEmpty()) {
+            lines.add("sound: the journal, the root group and " + groups + (groups == 1 ? " group" : " groups"));
+            return new WalVerify.Report(WalVerdict.SOUND, true, lines);
+        }
+        damaged.forEach((key, damage) -> lines.add(nameOf(key) + ": " + damage.text));
+        boolean stops = damaged.values().stream().anyMatch(Damage::stops);
+        List<String> culprits = damaged.keySet().stream().map(this::nameOf).toList();
+        lines.add((stops ? "damaged: " : "usable, but not sound: ") + String.join(", ", culprits)
+                + ". The journal and all other groups are sound");
+        return new WalVerify.Report(WalVerdict.DAMAGED, !stops, lines);
+    }
+
+    private void findNames(List<String> lines) {
+        try {
+            Inspector.groupDirectories(directory).forEach((name, path) -> names.put(path, "group \"" + name + "\""));
+        } catch (StorageException e) {
+            lines.add("the names of the groups are unknown: " + e.getMessage());
+        }
+    }
+
+    private String nameOf(long key) {
+        Path path = new HostLayout(directory).group(key);
+        return key == HostStorage.ROOT ? "the root group" : names.getOrDefault(path, "the group in " + path);
+    }
+
+    private void check(HostContents host, List<Long> keys) {
+        damaged.clear();
+        for (long key : keys) {
+            try {
+                LogContents log = host.log(key);
+                log.entries().read(log.firstIndex(), log.lastIndex(), entry -> {});
+                host.damagedSnapshots(key).forEach(text -> damaged.put(key, new Damage(text, false)));
+                Inspector.findCheckpointDamage(log.snapshots())
+                        .ifPresent(text -> damaged.put(key, new Damage(text, true)));
+            } catch (StorageException | IOException e) {
+                damaged.put(key, new Damage(String.valueOf(e.getMessage()), true));
+            }
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.WalContents;
+import dev.coracle.wal.WalLocation;
+import dev.coracle.wal.WalVerify;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What a host's shared log held at one moment, by the rules of opening. It only reads, and takes no lock. A running host
+ * may delete files meanwhile, which then look damaged, so a caller should read again before it reports damage.
+ */
+public final class HostContents {
+    private static final int PAGE_BYTES = 1 << 20;
+
+    /** A running host may replace the summary while it is read. */
+    private static final int ATTEMPTS = 3;
+
+    private final Disk disk;
+    private final HostLayout layout;
+    private final Map<Long, GroupLog> groups = new TreeMap<>();
+    private final EntryFiles files;
+    private final GroupReader reader;
+    private final List<String> notes = new ArrayList<>();
+
+    private HostContents(Disk disk, HostLayout layout) {
+        this.disk = disk;
+        this.layout = layout;
+        this.files = new EntryFiles(disk, layout, SharedLogOptions.DEFAULTS.fileBytes());
+        this.reader = new GroupReader(files, this::snapshots);
+    }
+
+    /** Tells whether a directory is a host's, even if it has lost its journal. */
+    public static boolean isIn(Disk disk, Path directory) throws IOException {
+        HostLayout layout = new HostLayout(directory);
+        return disk.exists(directory)
+                && disk.attributes(disk.realPath(directory)).kind() == Disk.Attributes.Kind.DIRECTORY
+                && disk.exists(layout.groups())
+                && (disk.exists(layout.group(HostStorage.ROOT)) || disk.exists(layout.summaries()));
+    }
+
+    /**
+     * Reads the summary and the journal.
+     *
+     * @throws StorageException if they are damaged or missing, so that the host would not start
+     */
+    public static HostContents read(Disk disk, Path directory) throws StorageException {
+        for (int attempt = 1; ; attempt++) {
+            HostContents contents = new HostContents(disk, new HostLayout(directory));
+            try {
+                contents.readJournal();
+                return contents;
+            } catch (StorageException e) {
+                if (attempt == ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void readJournal() throws StorageException {
+        WalVerify.Report report = WalVerify.verify(disk, layout.journal(), layout.summaries());
+        List<String> lines = report.lines();
+        if (!report.usable()) {
+            throw new StorageException("the journal of all groups cannot be used: " + lines.get(lines.size() - 1));
+        }
+        try (WalContents journal = WalContents.read(disk, locate(layout.directory()))) {
+            notes.addAll(journal.notes());
+            long covered = journal.snapshot().index();
+            if (journal.damage().isPresent() || journal.firstIndex() > covered + 1) {
+                throw new IOException(journal.damage().orElse("no summary covers its first entry"));
+            }
+            SnapshotStore summaries = FileSnapshotStore.forReading(disk, layout.summaries(), 0);
+            Summary.load(summaries, 0, journal.snapshot(), groups);
+            journal.entries(covered + 1, journal.lastIndex(), entry -> JournalRecords.replay(entry, groups));
+        } catch (IOException e) {
+            throw new StorageException("the journal of all groups in " + layout.journal() + " cannot be used: " + e, e);
+        }
+        groups.values().removeIf(GroupLog::isDropped);
+    }
+
+    /** Returns the journal's place as a part of the host's directory. */
+    public static WalLocation locate(Path directory) {
+        HostLayout layout = new HostLayout(directory);
+        return new WalLocation(directory, layout.journal(), layout.summaries(), true);
+    }
+
+    /** Returns what there is to say besides, such as a torn tail. */
+    public List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    /** Returns the sorted keys that have a log. */
+    public List<Long> keys() {
+        return List.copyOf(groups.keySet());
+    }
+
+    /**
+     * Returns a replica's log, which is empty for an unknown key.
+     *
+     * @throws GroupStorageException if a file or the snapshot that it needs is missing, or that snapshot is damaged
+     */
+    public LogContents log(long key) throws GroupStorageException {
+        GroupLog group = groups.getOrDefault(key, new GroupLog(key, 0));
+        files.reconcile(group, Disk.Mode.READ);
+        LogStore.Recovered found = reader.recover(group);
+        List<EntryId> terms = group.terms();
+        long first = terms.get(0).index() + 1;
+        return new LogContents(
+                found.hardState(),
+                found.snapshot(),
+                layout.snapshots(key),
+                first,
+                found.lastIndex(),
+                terms.get(terms.size() - 1).term(),
+                group.files().size(),
+                (from, to, sink) -> read(group, Math.max(from, first), Math.min(to, found.lastIndex()), sink));
+    }
+
+    /** Returns what is wrong with each damaged snapshot of a replica, whether or not it is needed. */
+    public List<String> damagedSnapshots(long key) throws StorageException {
+        List<String> damage = new ArrayList<>();
+        SnapshotStore snapshots = snapshots(key);
+        for (EntryId id : snapshots.list(LogView.GROUP)) {
+            try {
+                snapshots.open(LogView.GROUP, id).close();
+            } catch (StorageException | IOException e) {
+                if (!(e.getCause() instanceof NoSuchFileException)) {
+                    damage.add(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        return damage;
+    }
+
+    private SnapshotStore snapshots(long key) {
+        return new SnapshotView(disk, layout.snapshots(key));
+    }
+
+    private void read(GroupLog group, long from, long to, WalContents.EntrySink sink)
+            throws StorageException, IOException {
+        for (long next = from; next <= to; ) {
+            // Nothing is released here, so no page is empty.
+            for (Entry entry : reader.read(group, next, to + 1, PAGE_BYTES)) {
+                sink.accept(entry);
+                next++;
+            }
+        }
+    }
+}

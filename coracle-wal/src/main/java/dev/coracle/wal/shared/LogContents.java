@@ -1,0 +1,45 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.WalContents;
+import dev.coracle.wal.WalLocation;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * One group's log as a tool reads it, from a shared log or from a log of its own.
+ *
+ * @param snapshot the newest snapshot that is committed and sound, or the empty one
+ * @param snapshots the directory of its file
+ * @param files the number of segments or entry files
+ */
+public record LogContents(
+        HardState hardState,
+        SnapshotMetadata snapshot,
+        Path snapshots,
+        long firstIndex,
+        long lastIndex,
+        long lastTerm,
+        int files,
+        Entries entries) {
+    /** Reads entries from the disk. */
+    public interface Entries {
+        /** Passes on those that the log has from one index to another, both included. */
+        void read(long from, long to, WalContents.EntrySink sink) throws StorageException, IOException;
+    }
+
+    /** Describes a member's own log. The entries can be read until {@code log} is closed. */
+    public static LogContents of(WalLocation location, WalContents log) {
+        return new LogContents(
+                log.hardState(),
+                log.snapshot(),
+                location.snapshots(),
+                log.firstIndex(),
+                log.lastIndex(),
+                log.lastTerm(),
+                log.segmentCount(),
+                log::entries);
+    }
+}
