@@ -26,6 +26,8 @@ public final class GrpcNetworks implements World.Networks {
     /** One group gets three quarters of a host's open requests at most, and that group may be a store. */
     private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
 
+    private static final long MAX_HOST_QUEUE_BYTES = 32 << 20;
+
     private static int maxCalls(String clusterKind) {
         return clusterKind.equals(Kinds.STORE) ? STORE_CALLS : GrpcTransportConfig.DEFAULT_MAX_CALLS;
     }
@@ -51,6 +53,10 @@ public final class GrpcNetworks implements World.Networks {
                                 : maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler());
+        if (binding.host()) {
+            // Hundreds of groups fill the queue for a host that has stopped reading, however little each has under way.
+            config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
+        }
         if (binding.raftServiceHandler() != null) {
             config.raftServiceHandler(binding.raftServiceHandler());
         }
