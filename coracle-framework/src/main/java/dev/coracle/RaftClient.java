@@ -10,6 +10,8 @@ import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.version.VersionGate;
@@ -21,6 +23,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -182,14 +185,41 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
     }
 
-    private final ClientRoute route;
     private final CommandSender<C, R> commands;
-    private final OperatorCalls operatorCalls;
+    private final Supplier<CompletableFuture<?>> administratorCheck;
+    private final Supplier<List<Member>> members;
+    private final Runnable onClose;
+
+    /** The client of one of many groups. It ends with the host or the client that has made it. */
+    RaftClient(
+            TypeSettings<C, R, ?> type,
+            PendingRequests requests,
+            VersionGate gate,
+            Supplier<Long> nonces,
+            Supplier<CompletableFuture<?>> administratorCheck,
+            Supplier<List<Member>> members) {
+        Settings<C, R, ?> settings = type.template();
+        this.commands = new CommandSender<>(
+                new CommandSender.Options<>(
+                        settings.commands,
+                        settings.results,
+                        settings.commandCheck,
+                        settings::neededBy,
+                        NativeFormat.INSTANCE,
+                        nonces,
+                        settings.maxEntryBytes,
+                        setting -> setting),
+                requests,
+                gate);
+        this.administratorCheck = administratorCheck;
+        this.members = members;
+        this.onClose = () -> {};
+    }
 
     private RaftClient(Builder<C, R> builder, World world) {
         Caller caller = world.networks().caller(builder.credentials, builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
-        route = new ClientRoute(
+        ClientRoute route = new ClientRoute(
                 builder.addresses,
                 builder.clusterName,
                 builder.repeatLostQueries,
@@ -199,7 +229,14 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 world.threads().dependents());
         ClientOrigin origin =
                 new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
-        operatorCalls = new OperatorCalls(route.cluster(), caller, worker, origin, builder.requestTimeout);
+        OperatorCalls operatorCalls =
+                new OperatorCalls(route.cluster(), caller, worker, origin, builder.requestTimeout);
+        administratorCheck = operatorCalls::checkAdministrator;
+        members = () -> route.members().members();
+        onClose = () -> {
+            operatorCalls.close();
+            route.close();
+        };
         Codec<C> codec = builder.commands;
         ToIntFunction<? super C> commandVersion = builder.commandVersion;
         commands = new CommandSender<>(
@@ -285,18 +322,20 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * none answers.
      */
     public CompletableFuture<?> checkAdministrator() {
-        return operatorCalls.checkAdministrator();
+        return administratorCheck.get();
     }
 
     /** The members as one of them listed them last; empty before the first request is answered. */
     public List<Member> members() {
-        return route.members().members();
+        return members.get();
     }
 
-    /** Closes the client. Requests that are under way may be done or not. */
+    /**
+     * Closes the client. Requests that are under way may be done or not. Has no effect on the client of a group, which ends with
+     * its {@link RaftHost} or {@link HostClient}.
+     */
     @Override
     public void close() {
-        operatorCalls.close();
-        route.close();
+        onClose.run();
     }
 }

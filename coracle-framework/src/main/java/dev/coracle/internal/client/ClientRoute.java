@@ -4,6 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.Route;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientRoute extends Route {
     /** How long a member may be unresponsive before an idempotent request is retried. */
-    private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+    static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The minimum time between two searches, however many requests are waiting. */
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -153,16 +154,22 @@ public final class ClientRoute extends Route {
             // This parks the attempt; a successful search wakes it.
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, noLeaderReason));
             requestSearch();
-        } else if (ClusterIds.isRestored(clusterId) && unknownOutcomes.getOrDefault(attempt, clusterId) != clusterId) {
-            // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
-            attempt.failed(
-                    Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
-        } else {
+        } else if (!maybeFailForRestore(attempt, clusterId)) {
             current.send(attempt, leftNanos);
         }
     }
 
-    // ---- for targets
+    // ---- for targets, and for the routes to a host's groups
+
+    /** Fails an attempt that the predecessor of a restored cluster may have applied, and returns whether it did. */
+    boolean maybeFailForRestore(Attempt<?> attempt, long clusterId) {
+        if (!ClusterIds.isRestored(clusterId) || unknownOutcomes.getOrDefault(attempt, clusterId) == clusterId) {
+            return false;
+        }
+        // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
+        attempt.failed(Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
+        return true;
+    }
 
     /** Records that a cluster may have applied an attempt. Any thread may call. */
     void recordUnknownOutcome(Attempt<?> attempt, long clusterId) {
@@ -171,9 +178,18 @@ public final class ClientRoute extends Route {
         }
     }
 
+    /** Ends a try that a leader has left without a reply. */
+    void onLost(Attempt<?> attempt, long leader, Failure failure) {
+        String reason = attempt.task() instanceof QueryTask<?> ? recordLoss(attempt, leader) : null;
+        if (reason != null) {
+            attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
+        } else {
+            attempt.failed(failure);
+        }
+    }
+
     /** Records that a leader has left a query without a reply. Returns why it is not repeated, or null if it may be. */
-    @Nullable
-    String recordLoss(Attempt<?> query, long leader) {
+    private @Nullable String recordLoss(Attempt<?> query, long leader) {
         if (!repeatsLostQueries) {
             return "the leader has failed while it had the query, and repeatLostQueries is off";
         }

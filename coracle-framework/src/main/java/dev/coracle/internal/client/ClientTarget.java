@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  * leads, or has fallen silent, and never if the member's last reply has named it as its slow query.
  */
 final class ClientTarget {
-    private static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
+    static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
 
     /** After this many ticks without a reply the member is pinged; after twice as many it gets no new requests. */
-    private static final int PING_TICKS = 2;
+    static final int PING_TICKS = 2;
 
     /** After this many ticks without a request (30 s), the client stops watching and forgets the target. */
-    private static final int IDLE_TICKS = 150;
+    static final int IDLE_TICKS = 150;
 
     /** How often (10 s) to look for a direct route instead of a relay, and to refresh a busy leader's member list. */
     private static final int REFRESH_TICKS = 50;
@@ -44,7 +44,7 @@ final class ClientTarget {
     /** After this time without a tick, the chain of ticks counts as broken. */
     private static final long UNWATCHED_NANOS = 10 * TICK_NANOS;
 
-    private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
+    static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
     /** A pending call, which may be retried once the member has been silent for {@code retryAfterNanos}. */
     private final class Call extends PendingCalls.Call {
@@ -201,7 +201,7 @@ final class ClientTarget {
         }
     }
 
-    private static @Nullable Failure failureIn(byte[] reply) {
+    static @Nullable Failure failureIn(byte[] reply) {
         try {
             return TaskCodec.isSuccess(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
         } catch (MalformedException e) {
@@ -247,14 +247,7 @@ final class ClientTarget {
             attempt.failed(QueryTask.notRepeated("was keeping " + found.address() + " busy when that member failed"));
             return;
         }
-        String reason = attempt.task() instanceof QueryTask<?>
-                ? route.recordLoss(attempt, found.list().leader())
-                : null;
-        if (reason != null) {
-            attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
-        } else {
-            attempt.failed(failure);
-        }
+        route.onLost(attempt, found.list().leader(), failure);
     }
 
     /** Fails all pending calls because the client is closed. Any thread may call. */

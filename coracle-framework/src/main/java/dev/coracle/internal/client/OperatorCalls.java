@@ -1,6 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
+import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftException;
@@ -21,6 +22,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.HangingPins;
 import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.verify.Verifier;
 import dev.coracle.node.Reply;
@@ -120,6 +122,41 @@ public final class OperatorCalls {
                 .toList();
         return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
                 .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Asks any host, preferably one that knows a leader, about itself and its groups. */
+    public CompletableFuture<HostStatus> hostStatus() {
+        return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), found.address())));
+    }
+
+    public CompletableFuture<HostStatus> hostStatus(String address) {
+        HostAndPort.require("address", address, 1);
+        return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), address)));
+    }
+
+    private CompletableFuture<HostStatus> askHost(long clusterId, String address) {
+        return call(clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
+                .thenApply(Calls.decoding(address, HostStatusCall::decode))
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
+    }
+
+    /** Asks the leader of the hosts, because it votes and therefore has a replica of each group. */
+    public CompletableFuture<Integer> balanceLeaders() {
+        byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
+        return run(
+                timeout,
+                () -> find().thenCompose(found -> {
+                    String address = found.knowsLeader() ? found.list().leaderAddress() : found.address();
+                    return call(found.clusterId(), address, CallKind.BALANCE_LEADERS, request, timeout)
+                            .thenApply(Calls.decoding(address, reply -> new ByteReader(reply).int32("moved")))
+                            .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
+                }));
+    }
+
+    private static IOException asIoException(Throwable error) {
+        return Calls.cause(error) instanceof IOException io
+                ? io
+                : new IOException(Calls.text(error), Calls.cause(error));
     }
 
     public CompletableFuture<Verification> verify(PendingRequests requests, Duration limit) {

@@ -182,8 +182,10 @@ final class TaskHandler<C, R extends @Nullable Object> {
                 responder.waits();
             }
             gate.pass(needed, deadlineNanos, reply, () -> {
+                long leader = node.leader();
                 var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
-                        .thenAccept(responder::answer);
+                        .thenAccept(answer -> responder.answer(
+                                head.namesLeader() ? new TaskCodec.Relayed(leader, answer).encode() : answer));
             });
         } else if (local.node().view().leader() != node.id()) {
             // The caller mistook this node for the leader, and retries once it knows the right one.

@@ -18,6 +18,18 @@ public final class TaskCalls {
     public static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
         byte[] request = TaskCodec.request(task, relayed, Attempt.forwardedTimeout(leftNanos));
+        return send(caller, clusterId, address, task, request, leftNanos);
+    }
+
+    /** The same to a host. If its replica forwards the task, the reply is a {@link TaskCodec.Relayed}. */
+    public static CompletableFuture<byte[]> sendToHost(
+            Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
+        byte[] request = TaskCodec.request(task, relayed, true, Attempt.forwardedTimeout(leftNanos));
+        return send(caller, clusterId, address, task, request, leftNanos);
+    }
+
+    private static CompletableFuture<byte[]> send(
+            Caller caller, long clusterId, String address, LeaderTask<?> task, byte[] request, long leftNanos) {
         Duration timeout = Duration.ofNanos(leftNanos);
         if (!task.isBundled()) {
             return Calls.send(caller, clusterId, address, task.kind(), request, timeout);

@@ -8,6 +8,8 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** The wire format of {@link LeaderTask} requests and their replies. */
@@ -43,6 +45,12 @@ public final class TaskCodec {
     /** Appended to a failure that is a refusal by the log. Older versions neither write nor read this byte. */
     private static final byte REFUSED_BY_LOG = 1;
 
+    /** In place of the flag {@code relayed}: a follower forwards the request, and names the leader in its reply. */
+    private static final int NAMING_RELAY = 2;
+
+    /** The first byte of such a reply. The leader's id and the leader's own reply follow. */
+    private static final int RELAYED_REPLY = 2;
+
     private TaskCodec() {}
 
     /**
@@ -58,11 +66,16 @@ public final class TaskCodec {
      * The header of a request.
      *
      * @param relayed whether a follower should forward the request to the leader
+     * @param namesLeader whether that follower replies with a {@link Relayed}. Only hosts are asked for that
      * @param leftNanos the time until the deadline
      */
-    public record Head(boolean relayed, long leftNanos) {
+    public record Head(boolean relayed, boolean namesLeader, long leftNanos) {
         public static Head read(ByteReader in) throws MalformedException {
-            Head head = new Head(in.bool("relayed"), in.int64("leftNanos"));
+            int relay = in.int8("relayed");
+            if (relay > NAMING_RELAY) {
+                throw new MalformedException("relayed", relay + " must be 0, 1 or 2");
+            }
+            Head head = new Head(relay != 0, relay == NAMING_RELAY, in.int64("leftNanos"));
             if (head.leftNanos <= 0) {
                 throw new MalformedException("leftNanos", head.leftNanos + " must be greater than 0");
             }
@@ -70,8 +83,34 @@ public final class TaskCodec {
         }
     }
 
+    /** A leader's reply, as a follower passes it on to a client of hosts. */
+    public record Relayed(long leader, byte[] reply) {
+        public byte[] encode() {
+            return new ByteWriter()
+                    .int8(RELAYED_REPLY)
+                    .int64(leader)
+                    .rest(reply)
+                    .toByteArray();
+        }
+
+        /** Returns null if the reply was not relayed. */
+        public static @Nullable Relayed decode(byte[] bytes) {
+            int start = 1 + Long.BYTES;
+            return bytes.length > start && bytes[0] == RELAYED_REPLY
+                    ? new Relayed(ByteBuffer.wrap(bytes).getLong(1), Arrays.copyOfRange(bytes, start, bytes.length))
+                    : null;
+        }
+    }
+
     public static byte[] request(LeaderTask<?> task, boolean relayed, long leftNanos) {
-        ByteWriter out = new ByteWriter().bool(relayed).int64(leftNanos);
+        return request(task, relayed, false, leftNanos);
+    }
+
+    /** Encodes a task with a {@link Head}. */
+    static byte[] request(LeaderTask<?> task, boolean relayed, boolean namesLeader, long leftNanos) {
+        ByteWriter out = new ByteWriter()
+                .int8(!relayed ? 0 : namesLeader ? NAMING_RELAY : 1)
+                .int64(leftNanos);
         task.write(out);
         return out.toByteArray();
     }

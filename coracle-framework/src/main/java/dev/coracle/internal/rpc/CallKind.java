@@ -92,5 +92,14 @@ public final class CallKind {
      */
     public static final int PRESENCE = 60;
 
+    /** Returns a host's {@link GroupLocations} for the names in the request. */
+    public static final int LOCATE = 70;
+
+    /** Returns a host's {@code HostStatus}. */
+    public static final int HOST_STATUS = 71;
+
+    /** Spreads the groups' leaders over the hosts, and returns how many have moved. */
+    public static final int BALANCE_LEADERS = 72;
+
     private CallKind() {}
 }

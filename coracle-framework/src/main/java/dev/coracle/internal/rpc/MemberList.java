@@ -61,11 +61,8 @@ public record MemberList(
     }
 
     public byte[] encode() {
-        ByteWriter out = new ByteWriter().int64(leader).int32(members.size());
-        for (Member member : members) {
-            out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
-        }
-        return out.int64(cluster.id())
+        return writeMembers(members, new ByteWriter().int64(leader))
+                .int64(cluster.id())
                 .text(cluster.name())
                 .bool(wrapsResults)
                 .text(kind)
@@ -79,6 +76,32 @@ public record MemberList(
     static MemberList decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         long leader = in.int64("leader");
+        List<Member> members = readMembers(in);
+        ClusterIdentity cluster = in.hasMore()
+                ? new ClusterIdentity(in.int64("clusterId"), in.text("clusterName"))
+                : ClusterIdentity.UNKNOWN;
+        boolean wrapsResults = in.hasMore() && in.bool("wrapsResults");
+        boolean more = in.hasMore();
+        return new MemberList(
+                leader,
+                members,
+                cluster,
+                wrapsResults,
+                more ? in.text("kind") : Kinds.NONE,
+                more ? in.int64("term") : 0,
+                more ? in.int64("slowQuery") : 0,
+                more && in.bool("pinning"));
+    }
+
+    public static ByteWriter writeMembers(List<Member> members, ByteWriter out) {
+        out.int32(members.size());
+        for (Member member : members) {
+            out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
+        }
+        return out;
+    }
+
+    public static List<Member> readMembers(ByteReader in) throws MalformedException {
         List<Member> members = new ArrayList<>();
         for (int i = in.count("members", MIN_BYTES); i > 0; i--) {
             long id = in.int64("id");
@@ -90,19 +113,6 @@ public record MemberList(
                     Long.toUnsignedString(id) + " is not a valid member id");
             members.add(new Member(id, in.text("address"), ROLES[role]));
         }
-        ClusterIdentity cluster = in.hasMore()
-                ? new ClusterIdentity(in.int64("clusterId"), in.text("clusterName"))
-                : ClusterIdentity.UNKNOWN;
-        boolean wrapsResults = in.hasMore() && in.bool("wrapsResults");
-        boolean more = in.hasMore();
-        return new MemberList(
-                leader,
-                List.copyOf(members),
-                cluster,
-                wrapsResults,
-                more ? in.text("kind") : Kinds.NONE,
-                more ? in.int64("term") : 0,
-                more ? in.int64("slowQuery") : 0,
-                more && in.bool("pinning"));
+        return List.copyOf(members);
     }
 }

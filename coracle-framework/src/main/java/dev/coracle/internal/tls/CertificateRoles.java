@@ -47,6 +47,7 @@ public record CertificateRoles(List<String> names, String objection) {
     private static final Set<Integer> CLIENT_CALLS = Set.of(
             CallKind.DIALECT,
             CallKind.MEMBERS,
+            CallKind.LOCATE,
             CallKind.PROPOSE,
             CallKind.PROPOSE_WITH_INDEX,
             CallKind.QUERY,
@@ -58,6 +59,8 @@ public record CertificateRoles(List<String> names, String objection) {
 
     private static final Set<Integer> ADMINISTRATOR_CALLS = Set.of(
             CallKind.STATUS,
+            CallKind.HOST_STATUS,
+            CallKind.BALANCE_LEADERS,
             CallKind.SNAPSHOT,
             CallKind.BACKUP,
             CallKind.DIGEST,

@@ -29,7 +29,12 @@ public final class GrpcNetworks implements World.Networks {
     private static final long MAX_HOST_QUEUE_BYTES = 32 << 20;
 
     private static int maxCalls(String clusterKind) {
-        return clusterKind.equals(Kinds.STORE) ? STORE_CALLS : GrpcTransportConfig.DEFAULT_MAX_CALLS;
+        return switch (clusterKind) {
+            case Kinds.STORE -> STORE_CALLS;
+            // A client of hosts limits the calls of each group itself, and its pings must not fail for a flood.
+            case Kinds.HOST -> Integer.MAX_VALUE;
+            default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
+        };
     }
 
     @Override

@@ -87,7 +87,7 @@ class VersionFormatsTest {
         assertThat(task.kind()).isEqualTo(51);
         assertThat(TaskCodec.request(task, false, 9)).isEqualTo(request);
         ByteReader in = new ByteReader(request);
-        assertThat(TaskCodec.Head.read(in)).isEqualTo(new TaskCodec.Head(false, 9));
+        assertThat(TaskCodec.Head.read(in)).isEqualTo(new TaskCodec.Head(false, false, 9));
         assertThat(RequireVersionTask.read(in, null)).isEqualTo(task);
     }
 

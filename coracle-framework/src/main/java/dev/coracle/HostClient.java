@@ -1,0 +1,249 @@
+package dev.coracle;
+
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.client.ClientOrigin;
+import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.client.GroupClients;
+import dev.coracle.internal.client.OperatorCalls;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import io.grpc.ChannelCredentials;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Uses and administers the groups of {@link RaftHost}s from another process. It needs the address of one host, finds each group
+ * and its leader by itself, and has one connection for each host, however many groups it uses. Any thread may call.
+ *
+ * <pre>{@code
+ * try (HostClient hosts = HostClient.builder().addresses("10.0.0.1:60061", "10.0.0.2:60061").open()) {
+ *     long items = hosts.shards("carts", COUNTER).of("alice").propose(1L).join();
+ * }
+ * }</pre>
+ *
+ * <p>It stays with its cluster as a {@link RaftClient} does. A group that is flooded or blocked, or whose codec blocks, delays no
+ * other group. Under {@link RaftHostBuilder#certificateRoles}, {@link #status}, {@link #balanceLeaders} and {@link #remove} need
+ * an administrator's certificate.
+ */
+public final class HostClient implements AutoCloseable {
+    private static final long MAX_OPERATOR_BYTES = 1 << 20;
+    private static final Pattern SHARD_NUMBER = Pattern.compile("/\\d{1,9}$");
+
+    /** Collects the settings of a client. Only the addresses have no default. */
+    public static final class Builder {
+        private final List<String> addresses = new ArrayList<>();
+        private String clusterName = "";
+        private @Nullable ChannelCredentials credentials;
+        private @Nullable Executor callbackExecutor;
+        private Duration requestTimeout = Duration.ofSeconds(5);
+        private boolean repeatLostQueries = true;
+        private long maxPendingBytes = 64 << 20;
+
+        private Builder() {}
+
+        /**
+         * Where hosts listen, each {@code host:port}. One that answers is enough, and names the others.
+         *
+         * @throws IllegalArgumentException if an address is invalid
+         */
+        public Builder addresses(String... values) {
+            return addresses(List.of(values));
+        }
+
+        /** The same from a list. */
+        public Builder addresses(List<String> values) {
+            values.forEach(value -> HostAndPort.require("addresses", value, 1));
+            addresses.addAll(values);
+            return this;
+        }
+
+        /**
+         * Accepts only hosts with this {@link RaftHost#clusterName}. By default the first cluster with a leader is accepted.
+         *
+         * @throws IllegalArgumentException if the name is blank
+         */
+        public Builder clusterName(String value) {
+            clusterName = ClusterIdentity.requireName(value);
+            return this;
+        }
+
+        /** Encrypts the connections, as hosts with TLS require. */
+        public Builder tls(ChannelCredentials value) {
+            credentials = Objects.requireNonNull(value, "tls");
+            return this;
+        }
+
+        /** How long a request may take that names no time of its own. Greater than 0, default 5 s. */
+        public Builder requestTimeout(Duration value) {
+            if (value.compareTo(Duration.ZERO) <= 0) {
+                throw new IllegalArgumentException("requestTimeout: " + value + " must be greater than 0");
+            }
+            requestTimeout = value;
+            return this;
+        }
+
+        /** Whether a query is sent to a second leader, as {@link RaftClient.Builder#repeatLostQueries}. Default true. */
+        public Builder repeatLostQueries(boolean value) {
+            repeatLostQueries = value;
+            return this;
+        }
+
+        /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
+        public Builder callbackExecutor(Executor value) {
+            callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
+            return this;
+        }
+
+        /**
+         * How many bytes of requests may be under way to all groups together. One group gets a quarter of what the others leave.
+         * Default 64 MiB; raised to 16 times the largest {@link GroupType#maxEntryBytes} in use.
+         */
+        public Builder maxPendingBytes(long value) {
+            if (value <= 0) {
+                throw new IllegalArgumentException("maxPendingBytes: " + value + " must be greater than 0");
+            }
+            maxPendingBytes = value;
+            return this;
+        }
+
+        /**
+         * Opens the client. No host is asked before the first request.
+         *
+         * @throws IllegalArgumentException if there is no address
+         */
+        public HostClient open() {
+            return open(World.real());
+        }
+
+        /** Opens the client in another world, a simulated one for example. */
+        public HostClient open(World world) {
+            if (addresses.isEmpty()) {
+                throw new IllegalArgumentException("addresses: there must be at least one");
+            }
+            return new HostClient(this, world);
+        }
+    }
+
+    /** Shards, and the type for which they were made. */
+    private record KnownShards(GroupType<?, ?, ?> type, Shards<?, ?> shards) {}
+
+    private final ClientRoute root;
+    private final PendingRequests rootRequests;
+    private final OperatorCalls calls;
+    private final GroupClients groups;
+    private final Supplier<Long> nonces;
+    private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
+
+    private HostClient(Builder builder, World world) {
+        Caller caller = world.networks().caller(builder.credentials, Kinds.HOST);
+        World.Threads threads = world.threads();
+        World.Worker worker = threads.worker("coracle-client");
+        Duration timeout = builder.requestTimeout;
+        root = new ClientRoute(
+                builder.addresses,
+                builder.clusterName,
+                builder.repeatLostQueries,
+                world.clock(),
+                caller,
+                worker,
+                threads.dependents());
+        ClientOrigin origin = new ClientOrigin(root, new CallbackDispatcher(threads, builder.callbackExecutor));
+        rootRequests = new PendingRequests(origin, MAX_OPERATOR_BYTES, timeout);
+        calls = new OperatorCalls(root.cluster(), caller, worker, origin, timeout);
+        groups = new GroupClients(
+                origin, caller, worker, threads.reserved().dependents(), builder.maxPendingBytes, timeout);
+        nonces = world.random()::nextLong;
+    }
+
+    /** Begins to configure a client. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /**
+     * A client of one group, which may be a shard. It ends with this client; closing it has no effect. No host is asked before its
+     * first request, which fails as {@code REFUSED} if there is no such group of this type and kind. Its {@link
+     * RaftClient#members} are the hosts of its replicas.
+     *
+     * @throws IllegalArgumentException if no group can have this name
+     */
+    public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
+        GroupNames.require("name", SHARD_NUMBER.matcher(name).replaceFirst(""));
+        return clientOf(groups.group(name, type.settings()), type);
+    }
+
+    /**
+     * The {@linkplain #client clients} of a set of shards. The first call for a name waits until a host has told their number, at
+     * most for {@link Builder#requestTimeout}.
+     *
+     * @throws IllegalArgumentException if no set can have this name
+     * @throws RaftException if there are no such shards of this type and kind, or no host answers in time
+     */
+    @SuppressWarnings("unchecked") // The shards were made for the same type.
+    public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
+        KnownShards known = knownShards.get(name);
+        if (known != null && known.type.equals(type)) {
+            return (Shards<C, R>) known.shards;
+        }
+        int count = groups.countShards(GroupNames.require("name", name), type.settings());
+        Shards<C, R> shards =
+                new Shards<>(name, count, shard -> clientOf(groups.shard(shard, type.settings(), name, count), type));
+        knownShards.put(name, new KnownShards(type, shards));
+        return shards;
+    }
+
+    private <C, R extends @Nullable Object> RaftClient<C, R> clientOf(
+            GroupClients.Group group, GroupType<C, R, ?> type) {
+        return new RaftClient<>(
+                type.settings(), group.requests(), group.gate(), nonces, calls::checkAdministrator, group::members);
+    }
+
+    /** The hosts, with their roles in the cluster of hosts. Fails with an {@link IOException} if none answers. */
+    public CompletableFuture<List<Member>> members() {
+        return calls.members();
+    }
+
+    /** All groups, as any one host sees them. Fails with an {@link IOException} if none answers, or it refuses. */
+    public CompletableFuture<HostStatus> status() {
+        return calls.hostStatus();
+    }
+
+    /** The same from one of the {@link #members}. */
+    public CompletableFuture<HostStatus> status(Member host) {
+        return calls.hostStatus(host.address());
+    }
+
+    /**
+     * Spreads the groups' leaders evenly over the hosts, and gives how many have moved. Fails with an {@link IOException} if no
+     * host answers, or some could not be moved.
+     */
+    public CompletableFuture<Integer> balanceLeaders() {
+        return calls.balanceLeaders();
+    }
+
+    /** Removes a host from all groups and then from the cluster, as {@link RaftHost#remove}. */
+    public CompletableFuture<@Nullable Void> remove(long hostId) {
+        return rootRequests.sendVoid(new RemoveTask(hostId));
+    }
+
+    /** Closes this client and those of its groups. Requests that are under way fail, and may be done or not. */
+    @Override
+    public void close() {
+        calls.close();
+        root.close();
+        groups.close();
+    }
+}

@@ -1,0 +1,474 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.future.SerialQueue;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.TaskCalls;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.node.Failure;
+import dev.coracle.node.transport.ByteBudget;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes a client's requests to one group of its hosts: to the last known leader, or else to a replica that relays them and names
+ * the leader. It has no thread, timer or connection of its own. Thread-safe.
+ */
+final class GroupRoute extends Route implements GroupLocator.Client {
+    /**
+     * For how long after a host has gone down no replica is asked to relay. It might still take that host for the leader, and
+     * the request would end with an unknown outcome. Afterwards the host may be out of reach for this client alone.
+     */
+    private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
+
+    /** What a call takes from the budget of calls, which counts in bytes. */
+    static final int CALL_UNITS = 1024;
+
+    /**
+     * The group that the application expects.
+     *
+     * @param set the name of the set of shards through which the group is used, or empty
+     * @param shards the size of that set, or 0 if it is not known
+     */
+    record Expected(String name, String type, String kind, String set, int shards) {
+        /** Why a group is not the expected one, or null if it is. */
+        @Nullable
+        String conflict(GroupLocations.Location location) {
+            GroupTraits traits = location.row().traits();
+            if (!traits.type().equals(type)) {
+                return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
+                        + "\". Use the hosts' GroupType";
+            }
+            if (!Kinds.match(traits.kind(), kind)) {
+                return "runs " + Kinds.describe(traits.kind()) + ", but this client expects " + Kinds.describe(kind)
+                        + ". Use the hosts' GroupType";
+            }
+            return shards == 0 || shards == location.shards()
+                    ? null
+                    : "is now one of " + location.shards() + " shards, not of " + shards + ". Open a new client";
+        }
+
+        String absence() {
+            return set.isEmpty()
+                    ? "there is no group \"" + name + "\". Correct the name, or declare it with RaftHostBuilder.group"
+                    : "there are no shards \"" + set
+                            + "\". Correct the name, or declare them with RaftHostBuilder.shards";
+        }
+    }
+
+    /** A location that has been checked, and the cluster of hosts for which it holds. */
+    private record Place(long rootId, GroupLocations.Location location) {}
+
+    private final Expected expected;
+    private final ClientRoute root;
+    private final GroupLocator locator;
+    private final Caller caller;
+    private final ByteBudget.Share calls;
+
+    /** The replies that wait for the application's codec, which must not run on the network's threads. */
+    private final SerialQueue<Call> replies;
+
+    private volatile @Nullable Place place;
+
+    /** The id of the leader's host, or 0. A hint: any thread that learns of another one overwrites it. */
+    private volatile long leaderHost;
+
+    /** The last host that could not serve this group. Without a leader, requests go to the one after it. */
+    private volatile long avoidedHost;
+
+    private volatile String noLeaderReason = "no host has located it yet";
+
+    GroupRoute(
+            Expected expected,
+            ClientRoute root,
+            GroupLocator locator,
+            Caller caller,
+            ByteBudget.Share calls,
+            Executor decoders) {
+        this.expected = expected;
+        this.root = root;
+        this.locator = locator;
+        this.caller = caller;
+        this.calls = calls;
+        this.replies = new SerialQueue<>(decoders);
+    }
+
+    @Override
+    public String name() {
+        return expected.name;
+    }
+
+    /** The size of the group's set of shards; 0 if it is in none, or has not been located. */
+    int shards() {
+        Place known = place;
+        return known == null ? 0 : known.location.shards();
+    }
+
+    /** The hosts with replicas, with their ids as hosts; empty until the group has been located. */
+    List<Member> members() {
+        Place known = place;
+        long leader = leaderHost;
+        return root.members().members().stream()
+                .filter(host -> known != null && known.location.row().replicaOn(host.id()) != null)
+                .map(host -> new Member(
+                        host.id(), host.address(), host.id() == leader ? Member.Role.LEADER : Member.Role.VOTER))
+                .toList();
+    }
+
+    @Override
+    public long nanoTime() {
+        return root.nanoTime();
+    }
+
+    @Override
+    public long firstTryNanos() {
+        return root.firstTryNanos();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        root.schedule(task, delayNanos);
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return root.hasStopped();
+    }
+
+    @Override
+    public Failure notRunning() {
+        return root.notRunning();
+    }
+
+    @Override
+    public boolean knowsLeader(long memberId) {
+        return ReplicaRow.hostOf(memberId) == leaderHost && leaderTarget() != null;
+    }
+
+    /** Fails the requests that are not on the network, after the root's route has been closed. */
+    void close() {
+        parked().forEach(attempt -> attempt.stop(notRunning()));
+        overruns().check();
+    }
+
+    // ---- sending
+
+    @Override
+    public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
+        Place known = place;
+        if (known == null || known.rootId != root.cluster().id()) {
+            awaitLookup(attempt, noLeaderReason);
+            return;
+        }
+        if (attempt.task() instanceof LocateTask task) {
+            attempt.onReply(TaskCodec.result(task, Done.DONE), RawNode.NONE);
+            return;
+        }
+        List<ReplicaRow> replicas = known.location.row().replicas();
+        HostTarget leader = leaderTarget();
+        HostTarget target = leader != null ? leader : otherTarget(replicas);
+        if (target == null) {
+            awaitLookup(attempt, "none of its hosts can be reached: " + noLeaderReason);
+        } else if (!root.maybeFailForRestore(attempt, known.rootId)) {
+            new Call(attempt, known, target, leftNanos).send(mayRelay(replicas));
+        }
+    }
+
+    /** Parks the attempt. A lookup that brings news wakes it. */
+    private void awaitLookup(Attempt<?> attempt, String reason) {
+        attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, describe(reason)));
+        locator.request(this);
+    }
+
+    private String describe(String text) {
+        return "group \"" + name() + "\": " + text;
+    }
+
+    private @Nullable HostTarget leaderTarget() {
+        HostTarget target = locator.host(leaderHost);
+        return target != null && target.isUp() ? target : null;
+    }
+
+    private @Nullable HostTarget otherTarget(List<ReplicaRow> replicas) {
+        long avoided = avoidedHost;
+        HostTarget first = null;
+        for (ReplicaRow replica : replicas) {
+            HostTarget target = locator.host(replica.host());
+            if (target != null && target.isUp()) {
+                if (target.id > avoided) {
+                    return target;
+                }
+                first = first == null ? target : first;
+            }
+        }
+        return first;
+    }
+
+    private boolean mayRelay(List<ReplicaRow> replicas) {
+        for (ReplicaRow replica : replicas) {
+            HostTarget target = locator.host(replica.host());
+            if (target != null && target.wentDownWithin(RELAY_DELAY_NANOS)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void onLeader(long host) {
+        if (leaderHost != host) {
+            leaderHost = host;
+        }
+    }
+
+    /** Records that a host cannot serve this group at present. */
+    private void avoid(HostTarget target, String reason) {
+        noLeaderReason = reason;
+        avoidedHost = target.id;
+        if (leaderHost == target.id) {
+            leaderHost = 0;
+        }
+        locator.request(this);
+    }
+
+    @Override
+    public GroupLocator.Lookup beginLookup() {
+        // The reply says nothing about the time of a later request.
+        List<Attempt<?>> waiting = parked();
+        return new GroupLocator.Lookup() {
+            @Override
+            public void found(long rootId, GroupLocations.Location location) {
+                String conflict = expected.conflict(location);
+                if (conflict != null) {
+                    place = null;
+                    failed(Replies.refused("it " + conflict));
+                    return;
+                }
+                Place before = place;
+                place = new Place(rootId, location);
+                boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != leaderHost;
+                if (newLeader) {
+                    leaderHost = location.leaderHost();
+                }
+                if (newLeader || before == null || before.rootId != rootId) {
+                    wakeAll();
+                }
+            }
+
+            @Override
+            public void absent() {
+                place = null;
+                stop(Replies.refused(expected.absence()));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                noLeaderReason = failure.text();
+                if (failure.kind() != Failure.Kind.NO_LEADER) {
+                    stop(Replies.failure(failure.kind(), describe(failure.text())));
+                }
+            }
+
+            private void stop(Failure failure) {
+                waiting.forEach(attempt -> attempt.stop(failure));
+                if (!parked().isEmpty()) {
+                    locator.request(GroupRoute.this);
+                }
+            }
+        };
+    }
+
+    /** One try. It is pending at its target until its reply is about to be decoded. */
+    private final class Call extends HostTarget.Call implements Runnable {
+        private final Attempt<?> attempt;
+        private final Place known;
+        private final HostTarget target;
+        private final long tryNanos;
+
+        /** The leader's host as it was known when the request was sent, or 0. */
+        private final long believedLeader = leaderHost;
+
+        /** Null until the request is handed to the network. */
+        private volatile @Nullable CompletableFuture<byte[]> sent;
+
+        /** Set before {@link #sent} is read, and read after that is set, so that one side cancels the request. */
+        private volatile boolean ended;
+
+        /** The leader's reply; null until it has arrived. */
+        private volatile byte @Nullable [] reply;
+
+        /** The ticks that have found the call pending. Confined to the worker. */
+        private int ticks;
+
+        Call(Attempt<?> attempt, Place known, HostTarget target, long tryNanos) {
+            this.attempt = attempt;
+            this.known = known;
+            this.target = target;
+            this.tryNanos = tryNanos;
+        }
+
+        void send(boolean relayed) {
+            if (!calls.tryTake(CALL_UNITS)) {
+                attempt.failed(Replies.failure(
+                        Failure.Kind.OVERLOADED,
+                        describe(calls.limit() / CALL_UNITS
+                                + " requests are pending, which is its part of the client's")));
+                return;
+            }
+            target.pending.add(this);
+            if (hasStopped()) {
+                if (maybeEnd()) {
+                    attempt.failed(notRunning());
+                }
+                return;
+            }
+            long leftNanos = tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos();
+            CompletableFuture<byte[]> future = TaskCalls.sendToHost(
+                    caller, known.location.row().clusterId(), target.address, attempt.task(), relayed, leftNanos);
+            sent = future;
+            if (ended) {
+                future.cancel(false);
+            }
+            expect(future);
+        }
+
+        /** Returns true to only one caller, who reports the outcome. */
+        private boolean maybeEnd() {
+            if (!target.pending.remove(this)) {
+                return false;
+            }
+            calls.release(CALL_UNITS);
+            ended = true;
+            CompletableFuture<byte[]> future = sent;
+            if (future != null && !future.isDone()) {
+                future.cancel(false);
+            }
+            return true;
+        }
+
+        @Override
+        protected void onReply(byte[] bytes) {
+            target.onReply();
+            TaskCodec.Relayed relayed = TaskCodec.Relayed.decode(bytes);
+            byte[] answer = relayed == null ? bytes : relayed.reply();
+            long leader = relayed == null ? target.id : ReplicaRow.hostOf(relayed.leader());
+            Failure failure = ClientTarget.failureIn(answer);
+            if (failure == null) {
+                onLeader(leader);
+                reply = answer;
+                replies.add(this);
+            } else if (maybeEnd()) {
+                learnFrom(failure);
+                if (relayed != null && failure.kind() == Failure.Kind.UNKNOWN) {
+                    // The relay has lost its own call to the leader.
+                    root.onLost(attempt, leader, failure);
+                } else {
+                    attempt.onReply(answer, leader);
+                }
+            }
+        }
+
+        /** Decodes the reply. */
+        @Override
+        public void run() {
+            if (maybeEnd()) {
+                attempt.onReply(Objects.requireNonNull(reply), leaderHost);
+            }
+        }
+
+        @Override
+        protected void onError(Throwable error) {
+            if (!maybeEnd()) {
+                return;
+            }
+            target.onError(error);
+            Failure failure = Calls.leaderFailure(error, target.id);
+            learnFrom(failure);
+            if (failure.kind() == Failure.Kind.UNKNOWN) {
+                root.onLost(attempt, target.id, failure);
+            } else {
+                attempt.failed(failure);
+            }
+        }
+
+        private void learnFrom(Failure failure) {
+            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+                root.recordUnknownOutcome(attempt, known.rootId);
+            }
+            switch (failure.kind()) {
+                case NOT_LEADER -> {
+                    avoid(target, failure.text());
+                    onLeader(ReplicaRow.hostOf(failure.leader()));
+                }
+                case NO_LEADER, STOPPED -> avoid(target, failure.text());
+                default -> {}
+            }
+        }
+
+        /**
+         * Retries an idempotent request if its host is silent or the group has another leader. Retrying one that is merely slow
+         * would add to the load. A query may be what keeps a state machine busy, so it waits for its replica's own refusal.
+         */
+        @Override
+        void check(long nowNanos, long silentNanos) {
+            if (reply != null) {
+                if (!ended && isOverdue(nowNanos)) {
+                    String late = "the codec did not decode the result in time";
+                    replies.removeIf(call -> call.isOverdue(nowNanos))
+                            .forEach(call -> call.abandon(Failure.Kind.TIMED_OUT, late, call.attempt::giveUp));
+                }
+                return;
+            }
+            LeaderTask<?> task = attempt.task();
+            boolean silent = silentNanos >= 2 * ClientTarget.PING_TICKS * ClientTarget.TICK_NANOS;
+            if (++ticks <= ClientTarget.PING_TICKS || (task.mayWait() && !silent)) {
+                return;
+            }
+            locator.request(GroupRoute.this);
+            HostTarget leader = leaderTarget();
+            boolean replaced = leader != null && !leader.equals(target) && leader.id != believedLeader;
+            String text = target.address + ": no answer in time";
+            if (task.isIdempotent() && silent && (replaced || silentNanos >= tryNanos)) {
+                abandon(Failure.Kind.TIMED_OUT, text, failure -> root.onLost(attempt, target.id, failure));
+            } else if (task.isIdempotent() && replaced && !task.isReadOnly()) {
+                abandon(Failure.Kind.TIMED_OUT, text, attempt::failed);
+            }
+        }
+
+        private boolean isOverdue(long nowNanos) {
+            return nowNanos - attempt.deadlineNanos() >= 0;
+        }
+
+        @Override
+        void close() {
+            abandon(Failure.Kind.UNKNOWN, "the client was closed before the reply arrived", attempt::failed);
+        }
+
+        private void abandon(Failure.Kind kind, String text, Consumer<Failure> report) {
+            if (maybeEnd()) {
+                root.recordUnknownOutcome(attempt, known.rootId);
+                report.accept(new Failure(kind, target.id, text));
+            }
+        }
+
+        @Override
+        long number() {
+            return attempt.number();
+        }
+    }
+}

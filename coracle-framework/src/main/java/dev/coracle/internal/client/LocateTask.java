@@ -1,0 +1,32 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+
+/** Succeeds as soon as a {@link GroupRoute} has located its group. It never leaves the client. */
+record LocateTask() implements VoidTask {
+    @Override
+    public int kind() {
+        return CallKind.LOCATE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        throw Check.unreachable("the task is not sent");
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        throw Check.unreachable("a client does not lead");
+    }
+}

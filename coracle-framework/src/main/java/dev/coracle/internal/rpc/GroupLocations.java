@@ -1,0 +1,68 @@
+package dev.coracle.internal.rpc;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupRow;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The reply to {@link CallKind#LOCATE}: those of the requested groups that are in the host's catalogue.
+ *
+ * @param complete whether the others certainly did not exist when the request arrived
+ */
+public record GroupLocations(List<Location> found, boolean complete) {
+    /** The most names in one request. */
+    public static final int MAX_NAMES = 1024;
+
+    private static final int MIN_LOCATION_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
+
+    /**
+     * Where a group runs.
+     *
+     * @param leaderHost the id of the host whose replica leads, or 0 if the replying host knows none
+     * @param shards the size of the set to which the group belongs, or 0 if it is no shard
+     */
+    public record Location(GroupRow row, long leaderHost, int shards) {}
+
+    public static byte[] request(List<String> names) {
+        ByteWriter out = new ByteWriter().int32(names.size());
+        names.forEach(out::text);
+        return out.toByteArray();
+    }
+
+    public static List<String> readRequest(ByteReader in) throws MalformedException {
+        int count = in.count("names", Integer.BYTES);
+        ByteReader.require(count <= MAX_NAMES, "names", count + " must not be more than " + MAX_NAMES);
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            names.add(in.text("name"));
+        }
+        return names;
+    }
+
+    public byte[] encode() {
+        ByteWriter out = new ByteWriter().bool(complete).int32(found.size());
+        for (Location location : found) {
+            ByteWriter entry = new ByteWriter().int64(location.leaderHost).int32(location.shards);
+            location.row.write(entry);
+            out.bytes(entry.toByteArray());
+        }
+        return out.toByteArray();
+    }
+
+    /** Ignores bytes after each location and at the end, which later versions may add. */
+    public static GroupLocations decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        boolean complete = in.bool("complete");
+        List<Location> found = new ArrayList<>();
+        for (int i = in.count("locations", MIN_LOCATION_BYTES); i > 0; i--) {
+            ByteReader entry = new ByteReader(in.bytes("location"));
+            long leaderHost = entry.int64("leaderHost");
+            int shards = entry.int32("shards");
+            found.add(new Location(GroupRow.read(entry), leaderHost, shards));
+        }
+        return new GroupLocations(List.copyOf(found), complete);
+    }
+}
