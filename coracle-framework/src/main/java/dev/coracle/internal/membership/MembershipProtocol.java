@@ -11,8 +11,8 @@ public interface MembershipProtocol {
     /** The reason why this member's promotion is pending, if it is. */
     List<String> warnings();
 
-    /** Called on the worker thread when the leader changes. */
-    default void leaderChanged() {}
+    /** Called on the worker thread with each new leader, which the node's view may not show yet. */
+    default void leaderChanged(long leader) {}
 
     /** Called on the applier thread after a membership change. */
     default void membershipChanged() {}

@@ -96,7 +96,8 @@ public final class HostedMembership implements MembershipProtocol {
     }
 
     @Override
-    public void leaderChanged() {
+    public void leaderChanged(long leader) {
+        changer.setLeading(leader == node.id());
         check();
     }
 

@@ -84,7 +84,6 @@ final class LeaderClaim {
 
     private boolean mayClaim(TaskContext local) {
         return triesLeft > 0
-                && local.node().view().leader() != RawNode.NONE
                 && local.replica()
                         .membership()
                         .configuration()
@@ -94,10 +93,12 @@ final class LeaderClaim {
 
     private void claim(TaskContext local) {
         long id = local.node().id();
-        if (local.node().view().leader() == id) {
+        long leader = local.node().view().leader();
+        if (leader == id) {
             triesLeft = 0;
         }
-        if (!mayClaim(local)) {
+        if (leader == RawNode.NONE || !mayClaim(local)) {
+            // The next leader, or the promotion, begins another wait.
             busy = false;
             return;
         }

@@ -22,6 +22,9 @@ final class MemberChanger {
     private final World.Worker worker;
     private final Timing timing;
 
+    /** Whether this replica was the last known leader. */
+    private boolean leading;
+
     /** Whether a change, or the delay after its failure, is under way. Its end checks again. */
     private boolean busy;
 
@@ -43,14 +46,18 @@ final class MemberChanger {
         return reason == null ? List.of() : List.of("the group's members do not follow the hosts yet: " + reason);
     }
 
+    void setLeading(boolean value) {
+        leading = value;
+    }
+
     /** Called when the row, the members or the leader may have changed. */
     void check(TaskContext local) {
         if (busy) {
             return;
         }
-        long id = local.node().id();
-        if (local.node().view().leader() == id) {
-            MemberPlan plan = MemberPlan.of(row.get(), local.replica().membership(), id);
+        if (leading) {
+            MemberPlan plan = MemberPlan.of(
+                    row.get(), local.replica().membership(), local.node().id());
             plan.removedKeys().forEach(reports::add);
             busy = plan.changesMembers();
         }

@@ -141,7 +141,7 @@ public final class RaftifyMembership implements RootProtocol {
     }
 
     @Override
-    public void leaderChanged() {
+    public void leaderChanged(long leader) {
         // Another implementation may be listening at a known address by now.
         forwarder.forgetAll();
     }
