@@ -6,7 +6,6 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.internal.apply.Applier;
-import dev.coracle.node.internal.base.ApplicationAgent;
 import dev.coracle.node.internal.loop.Loop;
 import dev.coracle.node.internal.pool.AgentPool.Handle;
 import dev.coracle.node.internal.pool.Rounds;
@@ -24,6 +23,9 @@ import java.util.function.Consumer;
  * {@link Agent#restNanos} have passed.
  */
 public final class HostAgents {
+    /** The longest sleep of a loop that wakes for its ticks. A stopped one repeats what failed on a full heap. */
+    private static final long POLL_NANOS = 1_000_000_000;
+
     private final Clock clock;
     private final Rounds loops;
     private final SharedWrites writes;
@@ -78,7 +80,9 @@ public final class HostAgents {
             snapshotWriter = find(SnapshotWriter.class);
             limitedSnapshotWriter = permits.limit(snapshotWriter);
             loop = find(Loop.class);
-            loopHandle = loops.addWithHelp(loop, Math.max(1, config.tickNanos() / 2), onError);
+            loop.shareThread();
+            long maxSleepNanos = loop.restsUntilTick() ? POLL_NANOS : Math.max(1, config.tickNanos() / 2);
+            loopHandle = loops.addWithHelp(loop, maxSleepNanos, onError);
             writerHandle = writes.add(find(StorageWriter.class), loopHandle, onError);
         }
 
@@ -107,19 +111,27 @@ public final class HostAgents {
          * in progress. The caller must have stopped running the node's other agents.
          */
         public void close() {
+            leaveRounds();
+            closeViews();
+            if (!applier.isAbandoned()) {
+                applier.doWork(clock.nanoTime());
+            }
+        }
+
+        /** Takes a closed node out of the rounds, and fails its open requests. */
+        void leaveRounds() {
             loopHandle.withdraw();
             writerHandle.withdraw();
             loopHandle.awaitEnd();
             writerHandle.awaitEnd();
-            // The loop comes first, because it fails the open requests.
             loop.doWork(clock.nanoTime());
-            cleanUp(applier);
-            cleanUp(snapshotWriter);
         }
 
-        private void cleanUp(ApplicationAgent agent) {
-            if (!agent.isAbandoned()) {
-                agent.doWork(clock.nanoTime());
+        /** Closes the state machine's views that no snapshot was written from. It follows {@link #leaveRounds}, and may block. */
+        void closeViews() {
+            loop.closeViews();
+            if (!snapshotWriter.isAbandoned()) {
+                snapshotWriter.doWork(clock.nanoTime());
             }
         }
     }

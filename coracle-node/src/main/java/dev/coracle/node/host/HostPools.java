@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -162,7 +163,7 @@ public final class HostPools implements AutoCloseable {
     private final class RunningNode implements AutoCloseable {
         private final RaftNode node;
         private final HostAgents.Node hosted;
-        private final Consumer<Throwable> onNodeError;
+        private final AtomicBoolean ended = new AtomicBoolean();
         private final Handle snapshotWriter;
         private final Handle entryReader;
 
@@ -173,7 +174,6 @@ public final class HostPools implements AutoCloseable {
         RunningNode(RaftNode node, HostAgents.Node hosted, boolean reserved, Consumer<Throwable> onNodeError) {
             this.node = node;
             this.hosted = hosted;
-            this.onNodeError = onNodeError;
             GrowingPool slow = pool(reserved ? Kind.RESERVED : Kind.SLOW);
             snapshotWriter = slow.add(hosted.snapshotWriter(), FOREVER_NANOS, onNodeError);
             entryReader = slow.add(hosted.entryReader(), FOREVER_NANOS, onNodeError);
@@ -186,6 +186,9 @@ public final class HostPools implements AutoCloseable {
 
         @Override
         public void close() {
+            if (ended.getAndSet(true)) {
+                return;
+            }
             node.close();
             long deadlineNanos = clock.nanoTime() + CLOSE_TIMEOUT_NANOS;
             if (pooledApplier != null) {
@@ -193,25 +196,21 @@ public final class HostPools implements AutoCloseable {
             }
             entryReader.withdraw();
             snapshotWriter.withdraw();
-            if (awaitOrAbandon(snapshotWriter, hosted.snapshotWriter, deadlineNanos)) {
-                // Its last call closes the state machine's views, which may hang. The slow pool may be full of stops.
-                GrowingPool pool = pool(pooledApplier == null ? Kind.RESERVED : Kind.APPLY);
-                Handle lastCall = pool.add(hosted.snapshotWriter, FOREVER_NANOS, onNodeError);
-                lastCall.finish();
-                awaitOrAbandon(lastCall, hosted.snapshotWriter, deadlineNanos);
-            }
+            hosted.leaveRounds();
+            awaitOrAbandon(snapshotWriter, hosted.snapshotWriter, deadlineNanos);
             if (pooledApplier != null) {
                 awaitOrAbandon(pooledApplier, hosted.applier, deadlineNanos);
             }
             if (ownApplier != null) {
                 ownApplier.close();
             }
+            // Not on this thread, since it may hang, and not on the pool for slow work, which may be full of stops.
+            Handle views = pool(ownApplier == null ? Kind.APPLY : Kind.RESERVED).execute(hosted::closeViews);
+            awaitOrAbandon(views, hosted.snapshotWriter, clock.nanoTime() + CLOSE_TIMEOUT_NANOS);
             entryReader.awaitEnd();
-            hosted.close();
         }
 
-        /** Returns false if the agent had to be abandoned. */
-        private boolean awaitOrAbandon(Handle handle, ApplicationAgent agent, long deadlineNanos) {
+        private void awaitOrAbandon(Handle handle, ApplicationAgent agent, long deadlineNanos) {
             if (!agent.isAbandoned() && !handle.awaitEnd(deadlineNanos)) {
                 agent.abandon();
                 Thread thread = handle.runner();
@@ -221,7 +220,6 @@ public final class HostPools implements AutoCloseable {
                         agent.name(),
                         thread == null ? "the queue for a thread" : List.of(thread.getStackTrace()));
             }
-            return !agent.isAbandoned();
         }
     }
 }

@@ -64,6 +64,11 @@ public final class Ticks {
         return started ? Math.max(0, upToNanos + tickNanos - nowNanos) : 0;
     }
 
+    /** Tells whether more than one tick is due. */
+    public boolean areLate(long nowNanos) {
+        return started && nowNanos - upToNanos >= 2 * tickNanos;
+    }
+
     /** Counts one tick. */
     public void increment() {
         count++;

@@ -118,6 +118,9 @@ public final class Loop extends NodeAgent {
 
     private volatile Runnable help = this::wake;
 
+    /** Whether other nodes' loops run on the same thread. Set before the first turn. */
+    private boolean sharesThread;
+
     public Loop(
             NodeSettings settings,
             RawNode core,
@@ -251,6 +254,19 @@ public final class Loop extends NodeAgent {
         return nodeState.view();
     }
 
+    /**
+     * Prepares this loop for a thread that other loops share. When it is late, it takes messages before ticks. After the
+     * node's stop, the caller must call {@link #closeViews}.
+     */
+    public void shareThread() {
+        sharesThread = true;
+    }
+
+    /** Tells whether {@link #restNanos} covers the ticks. Otherwise the loop needs a turn every half tick. */
+    public boolean restsUntilTick() {
+        return ticks.havePhase();
+    }
+
     @Override
     public void onHelp(Runnable newHelp) {
         help = newHelp;
@@ -288,6 +304,11 @@ public final class Loop extends NodeAgent {
         boolean room = writes.hasRoom();
         long tickBefore = ticks.now();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
+        if (room && sharesThread && ticks.areLate(nowNanos)) {
+            // The leader's heartbeats may have waited as long as the ticks. Counting those first would start an
+            // election.
+            work += messageIntake.take(nowNanos);
+        }
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
         }
@@ -531,6 +552,14 @@ public final class Loop extends NodeAgent {
         applier.clear();
         int count = requestIntake.failAll(lifecycle.stoppedFailure());
         proposals.dropEnded();
+        if (!sharesThread) {
+            closeViews();
+        }
+        return count;
+    }
+
+    /** Closes the views that the state machine of a stopped node has captured. This runs application code, which may block. */
+    public void closeViews() {
         ApplyWork done = applier.takeDone();
         while (done != null) {
             if (done instanceof ApplyWork.Pin pin && pin.pinned != null) {
@@ -538,6 +567,5 @@ public final class Loop extends NodeAgent {
             }
             done = applier.takeDone();
         }
-        return count;
     }
 }

@@ -86,10 +86,11 @@ public final class GrowingPool extends AgentPool {
     }
 
     /** Runs a task once, and logs what it throws. */
-    public void execute(Runnable task) {
+    public Handle execute(Runnable task) {
         Handle handle = new Handle(new Task(task), FOREVER_NANOS, cause -> LOGGER.error("a task failed", cause));
         handle.finish();
         start(handle);
+        return handle;
     }
 
     /** Lets all threads end as soon as they are idle. Does not wait. Agents still run, on new threads if need be. */
