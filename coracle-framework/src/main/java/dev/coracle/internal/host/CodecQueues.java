@@ -29,6 +29,10 @@ final class CodecQueues {
 
     private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    private static final Failure STOPPED = Replies.failure(Failure.Kind.STOPPED, "the replica has stopped");
+    private static final Failure BLOCKED = Replies.failure(
+            Failure.Kind.OVERLOADED, "the codec or the command check did not return in time; they must not block");
+
     /** Either {@code work} or {@code expire} runs. */
     private record Step(long deadlineNanos, Runnable work, Runnable expire) implements Runnable {
         @Override
@@ -68,9 +72,7 @@ final class CodecQueues {
                 throw e;
             }
         };
-        Runnable expire = () -> responder.answer(TaskCodec.failure(Replies.failure(
-                Failure.Kind.OVERLOADED,
-                "the codec or the command check did not return in time; they must not block")));
+        Runnable expire = () -> responder.answer(TaskCodec.failure(timer.isClosed() ? STOPPED : BLOCKED));
         add(commands, new Step(clock.nanoTime() + MAX_WAIT_NANOS, work, expire));
     }
 

@@ -1,45 +1,122 @@
 package dev.coracle.transport.grpc.internal.bundles;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Requests that wait to be sent, oldest first, and their total size. */
+/**
+ * Requests that wait to be sent, and their total size. Each is in a lane, whose requests leave in order. The lanes take turns, so
+ * the backlog of one delays another by one turn only, and the requests of a turn form one section of a bundle.
+ */
 final class CallQueue {
-    private final ArrayDeque<Call> calls = new ArrayDeque<>();
+    /** A turn ends with the request that reaches this size. */
+    static final int TURN_BYTES = 16 << 10;
+
+    private static final class Lane {
+        final long key;
+        final ArrayDeque<Call> calls = new ArrayDeque<>();
+
+        Lane(long key) {
+            this.key = key;
+        }
+    }
+
+    private final ToLongFunction<Call> laneOf;
+
+    /** The lanes with requests, and {@link #latest}. */
+    private final Map<Long, Lane> lanes = new HashMap<>();
+
+    /** The lanes with requests. It is the turn of the first. */
+    private final ArrayDeque<Lane> turns = new ArrayDeque<>();
+
+    /** The lane of the latest request. With one lane, this saves every lookup and allocation. */
+    private @Nullable Lane latest;
+
+    private long turnBytes;
+    private int size;
     private long bytes;
 
+    CallQueue(ToLongFunction<Call> laneOf) {
+        this.laneOf = laneOf;
+    }
+
     void add(Call call) {
-        calls.add(call);
+        long key = laneOf.applyAsLong(call);
+        Lane lane = latest;
+        if (lane == null || lane.key != key) {
+            if (lane != null && lane.calls.isEmpty()) {
+                lanes.remove(lane.key);
+            }
+            latest = null;
+            lane = lanes.computeIfAbsent(key, Lane::new);
+            latest = lane;
+        }
+        lane.calls.add(call);
+        if (lane.calls.size() == 1) {
+            turns.add(lane);
+        }
+        size++;
         bytes += call.maxBytes;
     }
 
     @Nullable
     Call peek() {
-        return calls.peek();
+        Lane lane = turns.peek();
+        return lane == null ? null : lane.calls.peek();
     }
 
     void remove() {
-        bytes -= calls.remove().maxBytes;
+        Lane lane = turns.element();
+        turnBytes += removeFirst(lane).maxBytes;
+        if (lane.calls.isEmpty()) {
+            drop(lane);
+        } else if (turnBytes >= TURN_BYTES) {
+            turns.add(turns.remove());
+            turnBytes = 0;
+        }
+    }
+
+    private Call removeFirst(Lane lane) {
+        Call call = lane.calls.remove();
+        size--;
+        bytes -= call.maxBytes;
+        return call;
+    }
+
+    private void drop(Lane empty) {
+        turns.remove(empty);
+        turnBytes = 0;
+        if (!empty.equals(latest)) {
+            lanes.remove(empty.key);
+        }
     }
 
     /** Drops the requests that were cancelled or have failed while they waited. */
     void removeEnded() {
-        for (int left = calls.size(); left > 0; left--) {
-            Call call = calls.remove();
-            bytes -= call.maxBytes;
-            if (!call.isDone()) {
-                add(call);
+        for (Lane lane : List.copyOf(turns)) {
+            for (int left = lane.calls.size(); left > 0; left--) {
+                if (lane.calls.element().isDone()) {
+                    removeFirst(lane);
+                } else {
+                    lane.calls.add(lane.calls.remove());
+                }
+            }
+            if (lane.calls.isEmpty()) {
+                drop(lane);
             }
         }
     }
 
     void forEach(Consumer<Call> action) {
-        calls.forEach(action);
+        turns.forEach(lane -> lane.calls.forEach(action));
     }
 
     int size() {
-        return calls.size();
+        return size;
     }
 
     long bytes() {

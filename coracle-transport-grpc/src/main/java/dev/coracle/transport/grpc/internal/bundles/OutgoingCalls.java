@@ -7,7 +7,6 @@ import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,10 +22,9 @@ import org.jspecify.annotations.Nullable;
  * The requests of one connection, from the caller's thread to the reply. Each has its own outcome and deadline. Thread-safe;
  * no future is completed under the lock.
  *
- * <p>Commands and queries leave in bundles, in the order in which they were added. While {@link #WINDOW} bundles have no
- * reply at all, further ones wait and form the next bundle. The leader thus gets few large batches instead of many small ones.
- * They leave earlier if they are many, or half as many as those without a reply, since the leader may be delaying its batch for
- * them. Other requests never wait for the window.
+ * <p>Commands and queries leave in bundles, those of each group in the order in which they were added. While the {@link Window}
+ * is full, they wait and form the next bundle, unless they are many. The leader thus gets few large batches instead of many small
+ * ones. Other requests never wait for the window.
  */
 public final class OutgoingCalls {
     /** The connection that carries the requests. */
@@ -46,12 +44,6 @@ public final class OutgoingCalls {
         /** Called when the connection seems to be dead, or leads to another cluster. It should get no new requests. */
         void retire();
     }
-
-    /** One bundle can be on its way while the leader commits the other. */
-    static final int WINDOW = 2;
-
-    /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
-    static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
      * A bundle of this many requests does not wait for the window. Its own cost is small beside theirs, and the leader's log
@@ -80,17 +72,13 @@ public final class OutgoingCalls {
 
     // Guarded by this. Invariant: a request that has not ended is in one of the queues or in a frame of "sent", and
     // a check of deadlines is scheduled.
-    private final CallQueue plain = new CallQueue();
-    private final CallQueue bundled = new CallQueue();
+    private final CallQueue plain = new CallQueue(call -> 0);
+    private final CallQueue bundled = new CallQueue(call -> call.clusterId);
 
     /** By the number of the first request, which is a multiple of {@link Bundle#MAX_REQUESTS}. */
     private final Map<Long, SentCalls> sent = new LinkedHashMap<>();
 
-    /** The bundles without any reply, oldest first. */
-    private final ArrayDeque<SentCalls> window = new ArrayDeque<>();
-
-    /** The number of requests in the bundles of the window. */
-    private int requestsInWindow;
+    private final Window window = new Window();
 
     /** 0 unless the node accepts bundles. */
     private int maxBundleBytes;
@@ -234,8 +222,7 @@ public final class OutgoingCalls {
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
             // The frame is forgotten already if all its requests have ended meanwhile.
             if (isBundle && sent.containsKey(frame.firstNumber)) {
-                window.add(frame);
-                requestsInWindow += frame.size;
+                window.add(frame, requests);
             }
         }
         if (!requests.isEmpty()) {
@@ -267,24 +254,12 @@ public final class OutgoingCalls {
 
     /** If the window is closed, sees to it that sending resumes when its oldest bundle is overdue. */
     private boolean isWindowOpen(long nowNanos) {
-        while (window.size() >= WINDOW && 2 * bundled.size() < requestsInWindow) {
-            long leftNanos = window.element().sentNanos + OVERDUE_NANOS - nowNanos;
-            if (leftNanos > 0) {
-                if (!awaitsOverdue) {
-                    timers.schedule(this::onOverdue, leftNanos);
-                    awaitsOverdue = true;
-                }
-                return false;
-            }
-            leaveWindow(window.element());
+        long leftNanos = window.waitNanos(bundled.size(), servesManyGroups, nowNanos);
+        if (leftNanos > 0 && !awaitsOverdue) {
+            timers.schedule(this::onOverdue, leftNanos);
+            awaitsOverdue = true;
         }
-        return true;
-    }
-
-    private void leaveWindow(@Nullable SentCalls frame) {
-        if (frame != null && window.remove(frame)) {
-            requestsInWindow -= frame.size;
-        }
+        return leftNanos == 0;
     }
 
     private void onOverdue() {
@@ -296,7 +271,7 @@ public final class OutgoingCalls {
 
     private synchronized void forget(SentCalls frame) {
         sent.remove(frame.firstNumber);
-        leaveWindow(frame);
+        window.remove(frame);
     }
 
     // ---- replies
@@ -323,6 +298,7 @@ public final class OutgoingCalls {
                 if (call != null) {
                     call.replied = true;
                     calls[i] = call;
+                    window.onReply(call);
                     if (reply.isOk()) {
                         recordServed(call.clusterId);
                     }
@@ -338,7 +314,7 @@ public final class OutgoingCalls {
             }
             // The window opens only now, so that the callers who were just answered can share the next bundle.
             synchronized (this) {
-                answered.forEach(this::leaveWindow);
+                answered.forEach(window::remove);
             }
         };
     }

@@ -15,8 +15,8 @@ final class SentCalls {
 
     final long sentNanos;
 
-    /** The number of requests that were sent. Set by {@link #fill}. */
-    int size;
+    /** How many of the requests count in the {@link Window}, which sets this. */
+    int counted;
 
     /** A request that has ended clears its place without a lock, so others may still see it there. */
     private final @Nullable Call[] calls;
@@ -53,8 +53,7 @@ final class SentCalls {
                 calls[position] = null;
             }
         }
-        size = requests.size();
-        release(calls.length - size + 1);
+        release(calls.length - requests.size() + 1);
         return requests;
     }
 

@@ -11,6 +11,7 @@ import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.Status;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -348,6 +349,60 @@ class OutgoingCallsTest {
 
         assertThat(failure(unknown).isOtherCluster()).isTrue();
         assertThat(retired).isEqualTo(retires);
+    }
+
+    /** Sends one request of each kind from {@code first} on, for these groups, as if they were added at the same moment. */
+    private void sendTogether(int first, int bytes, long... clusterIds) {
+        ready = false;
+        for (int i = 0; i < clusterIds.length; i++) {
+            var unused = calls.add(new CallRequest(clusterIds[i], 0, first + i, Bytes.of(new byte[bytes])), LONG_NANOS, true);
+        }
+        ready = true;
+        calls.resume();
+        timers.pass(0);
+    }
+
+    @Test
+    void theRequestsOfAGroupFormOneSectionAndKeepTheirOrder() {
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        sendTogether(1, 1, 7, 8, 9, 7, 8, 7);
+        assertThat(frames).containsExactly(List.of(1, 4, 6, 2, 5, 3));
+    }
+
+    @Test
+    void aGroupsBacklogDelaysAnotherGroupByOneTurn() {
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        long[] groups = new long[1000];
+        Arrays.fill(groups, 7);
+        groups[999] = 8;
+        sendTogether(1, CallQueue.TURN_BYTES / 4, groups);
+        assertThat(frames.get(0)).startsWith(1, 2, 3, 4, 1000, 5);
+    }
+
+    @Test
+    void aBlockedGroupFillsTheWindowOnceUntilItRepliesAgain() {
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        sendTogether(1, 1, 7, 8);
+        answer(1);
+        answer(2);
+
+        sendTogether(10, 1, 8, 8, 8);
+        sendTogether(20, 1, 8, 8, 8);
+        sendTogether(30, 1, 7);
+        assertThat(numbers).doesNotContainKey(30);
+        timers.pass(Window.OVERDUE_NANOS);
+        answer(30);
+
+        sendTogether(40, 1, 8, 8, 8);
+        sendTogether(50, 1, 8, 8, 8);
+        sendTogether(60, 1, 7);
+        answer(60);
+
+        answer(20);
+        sendTogether(70, 1, 8, 8, 8);
+        sendTogether(80, 1, 8, 8, 8);
+        sendTogether(90, 1, 7);
+        assertThat(numbers).containsKey(80).doesNotContainKey(90);
     }
 
     @Test
