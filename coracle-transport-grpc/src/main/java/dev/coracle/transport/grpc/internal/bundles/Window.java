@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The bundles of a connection that have no reply at all. While there are {@link #BUNDLES}, further requests wait and form the next
  * bundle. Not thread-safe.

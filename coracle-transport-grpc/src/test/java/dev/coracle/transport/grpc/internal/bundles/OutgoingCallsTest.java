@@ -355,7 +355,8 @@ class OutgoingCallsTest {
     private void sendTogether(int first, int bytes, long... clusterIds) {
         ready = false;
         for (int i = 0; i < clusterIds.length; i++) {
-            var unused = calls.add(new CallRequest(clusterIds[i], 0, first + i, Bytes.of(new byte[bytes])), LONG_NANOS, true);
+            var unused = calls.add(
+                    new CallRequest(clusterIds[i], 0, first + i, Bytes.of(new byte[bytes])), LONG_NANOS, true);
         }
         ready = true;
         calls.resume();
