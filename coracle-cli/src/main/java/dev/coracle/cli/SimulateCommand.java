@@ -52,6 +52,9 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates members with --founders, which start in any order and lose disks.")
     private boolean pods;
 
+@Option(names = "--hosts", description = "Simulates hosts, each with several groups and shards on one log and one port.")
+private boolean hosts;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -109,7 +112,8 @@ final class SimulateCommand implements Callable<Integer> {
         require(nodes >= 0 && nodes <= 9, "--nodes: " + nodes + " must be from 1 to 9");
         require(!store || !disk, "--disk: must not be given with --store, whose state is on the heap");
         require(!pods || !(store || disk), "--pods: must not be given with --store or --disk");
-        Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
+        require(!hosts || !(store || disk || pods), "--hosts: must not be given with --store, --disk or --pods");
+Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
@@ -139,7 +143,10 @@ final class SimulateCommand implements Callable<Integer> {
         if (store) {
             return Simulation.ofSharedStructures();
         }
-        if (pods) {
+        if (hosts) {
+return Simulation.ofHosts();
+}
+if (pods) {
             return Simulation.ofPods();
         }
         return disk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters();
@@ -205,7 +212,8 @@ final class SimulateCommand implements Callable<Integer> {
         String options = (store ? " --store" : "")
                 + (disk ? " --disk" : "")
                 + (pods ? " --pods" : "")
-                + (nodes == 0 ? "" : " --nodes " + nodes);
+                + (hosts ? " --hosts" : "")
++ (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options
                 : options + " --faults "

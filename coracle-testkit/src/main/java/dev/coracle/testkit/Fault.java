@@ -161,8 +161,8 @@ public enum Fault {
     REFUSALS,
     /**
      * A state machine's next few attempts to write a checkpoint (a snapshot made of files) throw an exception,
-     * sometimes halfway through. This fault and all later constants of this enum are injected only by
-     * {@link Simulation#ofRegistersOnDisk}.
+     * sometimes halfway through. This fault and those up to {@link #NEW_LEADER_IN_TRANSFER} are injected only by
+     * {@link Simulation#ofRegistersOnDisk} and {@link Simulation#ofHosts()}.
      */
     FAILED_CHECKPOINT,
     /** A host loses power while its member writes or receives a checkpoint (a snapshot made of files). */
@@ -188,5 +188,13 @@ public enum Fault {
      * The leader changes while a follower is slowly receiving a checkpoint. The follower's disk is also limited: it has
      * space for only two copies of the state machine's data.
      */
-    NEW_LEADER_IN_TRANSFER
+    NEW_LEADER_IN_TRANSFER,
+    /** One replica is closed while its host keeps running. This fault and all later ones hit only hosts. */
+    CLOSE_REPLICA,
+    /** A bit flips in a file of one replica's entries, or that file disappears. */
+    ROTTEN_GROUP_FILE,
+    /** All messages of the root group are lost for a while, so that it has no majority. The other groups must still serve. */
+    SILENT_ROOT,
+    /** The hosts declare further groups, and are restarted one after the other. */
+    NEW_GROUPS
 }

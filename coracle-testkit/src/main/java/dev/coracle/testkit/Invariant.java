@@ -189,5 +189,13 @@ public enum Invariant {
      * An operator frees only the hold whose token is named. A connected holder notices that in time, and keeps its other
      * locks.
      */
-    FREED_HOLDS_END
+    FREED_HOLDS_END,
+    /** Hosts never give a group's id or cluster id, a replica's key in the log, or a member id a second meaning. */
+    NUMBERS_USED_ONCE,
+    /** A request is served only by the group that it was sent to, and a key always selects the same shard. */
+    REQUESTS_REACH_THEIR_GROUP,
+    /** A replica that is closed, whose state machine fails or whose files are damaged does not stop its host or another replica. */
+    REPLICAS_FAIL_ALONE,
+    /** After all faults have ended, hosts that are asked to balance their leaders lead equally many groups, give or take one. */
+    LEADERS_SPREAD
 }

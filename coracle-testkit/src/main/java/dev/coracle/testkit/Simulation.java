@@ -1,5 +1,6 @@
 package dev.coracle.testkit;
 
+import dev.coracle.testkit.internal.run.HostRun;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.internal.application.RegisterWorkload;
 import dev.coracle.testkit.internal.base.DeltaDebugging;
@@ -116,6 +117,27 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      */
     public static Simulation<?, ?, ?> ofPods() {
         return new Simulation<>(PodRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+    }
+
+    /**
+     * Returns a simulation of {@link dev.coracle.RaftHost}s that run the built-in workload in a group and in a set of shards. Every
+     * invariant is checked for each group. A third of the seeds keep one group's state on the simulated disks.
+     */
+    public static Simulation<?, ?, ?> ofHosts() {
+        return new Simulation<>(
+                (seed, options) -> new HostRun<>(() -> new RegisterWorkload(100), seed, options, true),
+                EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+    }
+
+    /**
+     * Like {@link #of}, but runs the workload on {@link dev.coracle.RaftHost}s, in a group and in a set of shards.
+     *
+     * @param workloads creates a new workload for each group of each run
+     */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Simulation<C, R, S> ofHosts(
+            Supplier<? extends Workload<C, R, S>> workloads) {
+        return new Simulation<>(
+                (seed, options) -> new HostRun<>(workloads, seed, options, false), EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.application;
 
+import dev.coracle.GroupType;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
@@ -75,7 +76,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Map<Host, Long> reached = new HashMap<>();
 
     private Consumer<Host> atQuery = host -> {};
-    private int requests;
+    
+/** The numbers of the requests that were made for this application's group. */
+private final BitSet own = new BitSet();
 
     public Application(Workload<C, R, S> workload, CommandLedger ledger, Releases releases, SplittableRandom random) {
         this.workload = workload;
@@ -113,7 +116,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      * host ({@code asked}), the request may be marked to throw an exception on every member.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
-        int number = ++requests;
+        int number = nextRequest();
         releases.assign(number, true);
         Function<? super S, ? extends R> query = action.query();
         if (query != null) {
@@ -126,8 +129,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     /** Returns a command that goes through the log but does not change the workload's state. */
     public Numbered<C> emptyWrite() {
-        releases.assign(++requests, false);
-        return new Numbered<>(requests, null);
+        int number = nextRequest();
+releases.assign(number, false);
+return new Numbered<>(number, null);
     }
 
     /**
@@ -135,9 +139,16 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      * host to {@code code}, and does not read the workload's state.
      */
     public Numbered<C> emptyQuery(Consumer<Host> code) {
-        emptyQueries.put(++requests, code);
-        return new Numbered<>(requests, null);
-    }
+        int number = nextRequest();
+emptyQueries.put(number, code);
+return new Numbered<>(number, null);
+}
+
+private int nextRequest() {
+int number = releases.nextRequest();
+own.set(number);
+return number;
+}
 
     public boolean throwsInApply(Numbered<C> request) {
         return throwing.get(request.number());
@@ -177,13 +188,43 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
                 .applicationVersion(releases.install(host))
                 .commandVersion(releases::neededBy)
                 .commandCheck(command -> check(host, command))
-                .listener(new RaftListener() {
-                    @Override
-                    public void onLeaderChanged(Optional<Member> leader) {
-                        maybeThrow(host);
-                    }
-                });
-    }
+                .listener(listener(host));
+}
+
+/**
+ * Returns the type of one or more groups for the process on a host, with the same settings as {@link #builder}.
+ *
+ * @param groups the application of each group, by the group's name
+ * @param machines creates the state machine of a group
+ */
+public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> type(
+String name, Host host, Map<String, Application<C, R, S>> groups, Function<String, StateMachine<Numbered<C>, Numbered<R>>> machines) {
+Application<C, R, S> any = groups.values().iterator().next();
+Function<Numbered<?>, Application<C, R, S>> owner = request -> groups.values().stream().filter(each -> each.own.get(request.number())).findFirst().orElse(any);
+return GroupType.of(
+name,
+machines,
+any.releases.leveled(Codec.of(any.commands::encode, bytes -> any.decode(host, bytes))),
+Codec.<Numbered<R>>of(result -> owner.apply(result).encode(result), any.results::decode))
+.commandVersion(any.releases::neededBy)
+.commandCheck(command -> owner.apply(command).check(host, command))
+.listener(group -> any.listener(host));
+}
+
+private RaftListener listener(Host host) {
+return new RaftListener() {
+@Override
+public void onLeaderChanged(Optional<Member> leader) {
+maybeThrow(host);
+}
+};
+}
+
+private void requireOwn(Numbered<C> request) {
+if (!own.get(request.number())) {
+ledger.onForeign(request.number());
+}
+}
 
     private Numbered<C> decode(Host host, byte[] bytes) {
         // The fault APPLICATION_THROWS makes decoding throw. Committed commands are spared, because a member that
@@ -249,7 +290,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
         @Override
         public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
-            if (throwsInApply(request)) {
+            requireOwn(request);
+if (throwsInApply(request)) {
                 throw new SkipSettings.BadCommandException(request.number(), entry.index());
             }
             releases.onApplied(host, request, entry);
@@ -262,7 +304,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
         @Override
         public Numbered<R> query(Numbered<C> request) {
-            atQuery.accept(host);
+            requireOwn(request);
+atQuery.accept(host);
             maybeThrow(host);
             Consumer<Host> code = emptyQueries.get(request.number());
             if (code != null) {

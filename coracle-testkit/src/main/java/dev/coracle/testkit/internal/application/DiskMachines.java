@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.application;
 
+import java.util.function.IntFunction;
+import java.nio.file.Path;
 import dev.coracle.StateMachine;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Invariant;
@@ -28,7 +30,8 @@ public final class DiskMachines {
 
     private final Processes processes;
     private final SplittableRandom random;
-    private final boolean comesFromHeap;
+    private final IntFunction<Path> directories;
+private final boolean comesFromHeap;
     private final boolean hasDigests;
     private final TableMachine.Mistake mistake;
 
@@ -45,10 +48,21 @@ public final class DiskMachines {
     private long installed;
     private long startedFrom;
 
-    public DiskMachines(Processes processes, SplittableRandom random) {
+    /** Creates the state machines of single members. */
+public DiskMachines(Processes processes, SplittableRandom random) {
+this(processes, random, random.nextInt(4) == 0, host -> MemberFiles.DIRECTORY);
+}
+
+/** Creates the state machines of a hosted group, which is on disk from its creation. */
+public DiskMachines(Processes processes, SplittableRandom random, IntFunction<Path> directories) {
+this(processes, random, false, directories);
+}
+
+private DiskMachines(Processes processes, SplittableRandom random, boolean comesFromHeap, IntFunction<Path> directories) {
+this.directories = directories;
         this.processes = processes;
         this.random = random;
-        this.comesFromHeap = random.nextInt(4) == 0;
+        this.comesFromHeap = comesFromHeap;
         this.hasDigests = random.nextInt(4) > 0;
         this.mistake = TableMachine.Mistake.values()[random.nextInt(TableMachine.Mistake.values().length)];
         this.startsOnHeap = comesFromHeap;
@@ -179,10 +193,11 @@ public final class DiskMachines {
      */
     public boolean holdsCheckpoint(int host) {
         SimDisk disk = processes.host(host).disk();
-        return disk.durableNames(MemberFiles.SNAPSHOTS).stream()
+        Path snapshots = MemberFiles.snapshots(directories.apply(host));
+return disk.durableNames(snapshots).stream()
                 .filter(DiskMachines::isSnapshot)
                 .reduce((older, newer) -> newer)
-                .map(name -> disk.durableBytes(MemberFiles.SNAPSHOTS.resolve(name), 0, Integer.MAX_VALUE))
+                .map(name -> disk.durableBytes(snapshots.resolve(name), 0, Integer.MAX_VALUE))
                 .filter(bytes -> new String(bytes, StandardCharsets.ISO_8859_1).contains(Tables.MANIFEST))
                 .isPresent();
     }

@@ -32,6 +32,8 @@ public final class Releases {
     private Runnable atFirstUse = () -> {};
     private int newest;
 
+private int requests;
+
     /**
      * The highest application version that any applied command has required. The cluster already supports this version,
      * so further commands that require it must succeed whenever a majority is healthy.
@@ -90,7 +92,7 @@ public final class Releases {
     }
 
     /** Chooses, records and returns the application version for a member that starts on a host. */
-    int install(Host host) {
+    public int install(Host host) {
         int version = previousVersion ? newest - 1 : newest;
         running.put(host, version);
         return version;
@@ -98,6 +100,11 @@ public final class Releases {
 
     public boolean isOutdated(Host host) {
         return running.getOrDefault(host, 0) < newest;
+    }
+
+    /** Returns a number that no other request of any group has. */
+    int nextRequest() {
+        return ++requests;
     }
 
     /** Decides which application version a new request needs. */

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.base;
 
+import java.util.HexFormat;
 import java.nio.file.Path;
 
 /** The paths of a member's files on its simulated disk. */
@@ -9,5 +10,21 @@ public final class MemberFiles {
     public static final Path SNAPSHOTS = DIRECTORY.resolve("snap");
     public static final Path CHECKPOINTS = DIRECTORY.resolve("checkpoints");
 
-    private MemberFiles() {}
+    public static final Path JOURNAL = DIRECTORY.resolve("log/wal");
+public static final Path SUMMARIES = DIRECTORY.resolve("log/snap");
+
+private MemberFiles() {}
+
+/** Returns the directory of a hosted replica, which holds snapshots and checkpoints as a member's directory does. */
+public static Path replica(long key) {
+return DIRECTORY.resolve("groups").resolve(HexFormat.of().toHexDigits(key));
+}
+
+public static Path snapshots(Path directory) {
+return directory.resolve(SNAPSHOTS.getFileName());
+}
+
+public static Path checkpoints(Path directory) {
+return directory.resolve(CHECKPOINTS.getFileName());
+}
 }

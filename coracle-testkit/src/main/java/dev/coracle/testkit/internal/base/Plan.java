@@ -23,6 +23,11 @@ public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
         return operations == null || operations.get(number);
     }
 
+    /** Returns this plan for clients whose operation 0 is the run's operation {@code first}. */
+    public Plan fromOperation(int first) {
+        return operations == null ? this : new Plan(faults, operations.get(first, Math.max(first, operations.length())));
+    }
+
     /**
      * Parses a list of sequence numbers of faults or operations, such as {@code 3,7-9}. Returns an empty set for the
      * empty string, and null for the text {@code all}.

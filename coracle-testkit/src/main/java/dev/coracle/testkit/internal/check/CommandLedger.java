@@ -47,6 +47,11 @@ public final class CommandLedger {
         checkRefusal(command);
     }
 
+    /** Reports that the group has received a request that was made for another. */
+    public void onForeign(int request) {
+        violations.report(Invariant.REQUESTS_REACH_THEIR_GROUP, "request " + request + " was meant for another group");
+    }
+
     public void onAcknowledged(int command) {
         requireApplied(command);
         acknowledgedIndex = Math.max(acknowledgedIndex, indexOf(command));

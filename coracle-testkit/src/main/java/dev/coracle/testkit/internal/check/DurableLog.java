@@ -20,7 +20,13 @@ public final class DurableLog {
          * that record, or the member would forget its term and vote once the earlier segments are deleted.
          */
         default void onSegmentWithoutState(String segment) {}
-    }
+
+/** Reports that one durable file of a host relies on another that is missing or damaged. */
+default void onMissing(String text) {}
+}
+
+/** Stands for the hash of an entry that cannot be read. */
+static final long UNKNOWN_HASH = -1;
 
     private final Listener listener;
     private final Runnable reader;
@@ -136,14 +142,19 @@ public final class DurableLog {
     void onSnapshot(long index, long snapshotTerm) {
         snapshotIndex = Math.max(snapshotIndex, index);
         if (index > lastIndex || (index > baseIndex && terms[(int) index] != snapshotTerm)) {
-            baseIndex = index;
-            baseTerm = snapshotTerm;
-            lastIndex = index;
-            if (index >= terms.length) {
-                terms = Arrays.copyOf(terms, (int) Math.max(index + 1, terms.length * 2L));
-            }
-        }
-    }
+            restartAt(index, snapshotTerm);
+}
+}
+
+/** Forgets all entries. The next one follows the given index. */
+void restartAt(long index, long ofTerm) {
+baseIndex = index;
+baseTerm = ofTerm;
+lastIndex = index;
+if (index >= terms.length) {
+terms = Arrays.copyOf(terms, (int) Math.max(index + 1, terms.length * 2L));
+}
+}
 
     private final class MemberRecords implements WalReader.Records {
         @Override

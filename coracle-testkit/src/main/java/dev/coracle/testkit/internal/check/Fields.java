@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.check;
 
+import java.nio.ByteBuffer;
 /** A cursor over the fields of a protobuf message. */
 final class Fields {
     final byte[] bytes;
@@ -46,7 +47,21 @@ final class Fields {
         return numbers;
     }
 
-    Fields message() {
+    /** Returns the next length-delimited field that has this number. */
+Fields field(int wanted) {
+while (next()) {
+if (number == wanted && !isNumber) {
+return message();
+}
+}
+throw new IllegalStateException("a message has no field " + wanted);
+}
+
+ByteBuffer remaining() {
+return ByteBuffer.wrap(bytes, at, end - at).slice();
+}
+
+Fields message() {
         return new Fields(bytes, from, at);
     }
 

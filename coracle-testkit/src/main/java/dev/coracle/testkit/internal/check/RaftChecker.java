@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.check;
 
+import java.util.function.Function;
 import dev.coracle.node.NodeView;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.EntryId;
@@ -48,7 +49,10 @@ public final class RaftChecker {
      */
     private final Set<Long> copied = new HashSet<>();
 
-    private long committedUpTo;
+    /** The ids of the members whose files a fault has damaged. */
+private final Set<Long> damaged = new HashSet<>();
+
+private long committedUpTo;
     private ConfState committedBy = ConfState.EMPTY;
 
     /** The term of each committed entry, by log index; 0 where the term is not known. */
@@ -100,13 +104,18 @@ public final class RaftChecker {
         copied.add(id);
     }
 
+    /** Records that a fault has damaged the files of member {@code id}. */
+    public void onDamage(long id) {
+        damaged.add(id);
+    }
+
     /**
      * Checks that a member which has just started still has the term, vote and log entries that it had durably stored
      * before the start.
      *
      * @param incarnation a number that uniquely identifies the member's data directory
      */
-    public void onRun(long id, long incarnation, SimDisk disk, Path directory, NodeView view) {
+    public void onRun(long id, long incarnation, Function<DurableLog.Listener, DurableLog> log, NodeView view) {
         Long known = incarnations.putIfAbsent(id, incarnation);
         if (known != null && known != incarnation) {
             violations.report(
@@ -115,11 +124,20 @@ public final class RaftChecker {
                             + " after " + Long.toHexString(known));
         }
         DurableLog before = disks.get(id);
-        DurableLog now = new DurableLog(disk, directory, new DurableLog.Listener() {
+        DurableLog now = log.apply(new DurableLog.Listener() {
             @Override
             public void onEntry(long index, long term, long previousTerm, long hash) {
-                checkEntry(id, index, term, hash);
-            }
+                if (hash != DurableLog.UNKNOWN_HASH) {
+checkEntry(id, index, term, hash);
+}
+}
+
+@Override
+public void onMissing(String text) {
+if (!damaged.contains(id)) {
+violations.report(Invariant.NOTHING_FORGOTTEN, "node " + id + ": " + text);
+}
+}
 
             @Override
             public void onSegmentWithoutState(String segment) {
@@ -315,6 +333,11 @@ public final class RaftChecker {
      */
     public boolean mayHaveLed(long id, long term) {
         return leaders.getOrDefault(term, id) == id;
+    }
+
+    /** Returns the member that was seen to lead a term, or 0. */
+    public long leaderOf(long term) {
+        return leaders.getOrDefault(term, 0L);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.check;
 
+import java.util.function.Consumer;
 import dev.coracle.RaftBuilder;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 public final class SkipSettings {
     private static final Pattern ADVICE = Pattern.compile("skipEntry set to \"(\\p{XDigit}+):(\\d+)\"");
 
+private static final Pattern REQUEST = Pattern.compile("bad request (\\d+)");
+
     /**
      * The exception that a state machine's {@code apply} throws on purpose, when it gets a command that was injected by
      * {@link Fault#THROWING_COMMAND}.
@@ -34,6 +37,7 @@ public final class SkipSettings {
         private final long index;
 
         public BadCommandException(int request, long index) {
+super("bad request " + request);
             this.request = request;
             this.index = index;
         }
@@ -63,12 +67,20 @@ public final class SkipSettings {
      * directory does not yet belong to the cluster is not configured. Such a new member may therefore stop at one of
      * those entries. When the member restarts, it is configured like the others.
      */
-    public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
-        byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
+    public void configure(Host host, Consumer<String> skipEntry) {
+byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
         boolean sameCluster =
                 file != null && new String(file, StandardCharsets.UTF_8).contains("cluster-id=" + clusterId + "\n");
-        List<Long> skipped = sameCluster ? List.copyOf(indexes.values()) : List.of();
-        skipped.forEach(index -> builder.skipEntry(clusterId + ":" + index));
+        give(host, sameCluster ? List.copyOf(indexes.values()) : List.of(), skipEntry);
+}
+
+/** Configures a starting host. Its directory does not name the group's cluster, so it is always configured. */
+public void configureHost(Host host, Consumer<String> skipEntry) {
+give(host, List.copyOf(indexes.values()), skipEntry);
+}
+
+private void give(Host host, List<Long> skipped, Consumer<String> skipEntry) {
+skipped.forEach(index -> skipEntry.accept(clusterId + ":" + index));
         given.put(host, skipped);
     }
 
@@ -93,5 +105,14 @@ public final class SkipSettings {
             indexes.put(bad.request, bad.index);
         }
         return true;
+    }
+
+    /** Tells whether a hosted replica's problem names an entry that its host was not told to skip, and remembers that entry. */
+    public boolean onProblem(Host host, String text) {
+        Matcher advice = ADVICE.matcher(text);
+        Matcher request = REQUEST.matcher(text);
+        return advice.find()
+                && request.find()
+                && onStop(host, text, new BadCommandException(Integer.parseInt(request.group(1)), Long.parseLong(advice.group(2))));
     }
 }

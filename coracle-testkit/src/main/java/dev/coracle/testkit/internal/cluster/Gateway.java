@@ -24,7 +24,12 @@ import org.jspecify.annotations.Nullable;
  * several overloads of an API method would do the same, the gateway picks one at random, so that all are tested.
  */
 public abstract class Gateway<C, R> {
-    final CallTracker calls;
+    /** Opens the gateway for one request that does not go to a member directly. It may use the process on {@code host}. */
+public interface Factory<C, R> {
+Gateway<C, R> open(int host, Duration timeout, SplittableRandom random);
+}
+
+final CallTracker calls;
     final SimProcess process;
     final Duration timeout;
     final SplittableRandom random;
@@ -88,7 +93,7 @@ public abstract class Gateway<C, R> {
     public static final class Embedded<C, R> extends Gateway<C, R> {
         private final Raft<C, R, StateMachine<C, R>> raft;
 
-        public Embedded(Cluster<C, R> cluster, int host, Duration timeout, SplittableRandom random) {
+        public Embedded(RaftGroup<C, R> cluster, int host, Duration timeout, SplittableRandom random) {
             super(cluster.calls(), cluster.processes().process(host), timeout, random);
             this.raft = Objects.requireNonNull(cluster.member(host));
         }
@@ -121,18 +126,25 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * A gateway for a client whose process runs no member. It sends requests through a {@link RaftClient}, so queries
-     * are always linearizable, whatever consistency the caller asks for.
+     * A gateway that sends requests through a {@link RaftClient}, so queries are always linearizable,
+     * whatever consistency the caller asks for.
      */
     public static final class Remote<C, R> extends Gateway<C, R> {
-        private final RemoteClient<RaftClient<C, R>> remote;
+        private final @Nullable RemoteClient<?> remote;
         private final RaftClient<C, R> client;
 
-        public Remote(
-                CallTracker calls, RemoteClient<RaftClient<C, R>> remote, Duration timeout, SplittableRandom random) {
+        /** Uses a client that {@code remote} has opened, and tells it how the calls end. */
+        public Remote(CallTracker calls, RemoteClient<?> remote, RaftClient<C, R> client, Duration timeout, SplittableRandom random) {
             super(calls, remote.process(), timeout, random);
             this.remote = remote;
-            this.client = remote.get();
+            this.client = client;
+        }
+
+        /** Uses the client that a {@code RaftHost} in {@code process} has handed out. */
+        public Remote(CallTracker calls, SimProcess process, RaftClient<C, R> client, Duration timeout, SplittableRandom random) {
+            super(calls, process, timeout, random);
+            this.remote = null;
+            this.client = client;
         }
 
         @Override
@@ -160,7 +172,8 @@ public abstract class Gateway<C, R> {
         @Override
         public <T extends @Nullable Object> CompletableFuture<T> make(
                 String name, Duration limit, Supplier<CompletableFuture<T>> call) {
-            return remote.track(super.make(name, limit, call));
+            CompletableFuture<T> made = super.make(name, limit, call);
+return remote == null ? made : remote.track(made);
         }
     }
 }

@@ -26,7 +26,7 @@ public final class Operator {
     /** How long after requesting a membership change the operator assumes that the change is no longer in progress. */
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
-    private final Cluster<?, ?> cluster;
+    private final Deployment<?, ?> cluster;
     private final Processes processes;
     private final int firstHosts;
     private final List<HostRecord> hostRecords = new ArrayList<>();
@@ -74,7 +74,7 @@ public final class Operator {
         private boolean retired;
     }
 
-    public Operator(Cluster<?, ?> cluster, int firstHosts) {
+    public Operator(Deployment<?, ?> cluster, int firstHosts) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.firstHosts = firstHosts;
@@ -88,8 +88,7 @@ public final class Operator {
     /** Returns the members as the leader knows them, or an empty list if there is no leader. */
     public List<Member> members() {
         int leader = cluster.leader();
-        Raft<?, ?, ?> raft = leader < 0 ? null : cluster.member(leader);
-        return raft == null ? List.of() : raft.members();
+        return leader < 0 ? List.of() : cluster.members(leader);
     }
 
     /**
@@ -114,8 +113,8 @@ public final class Operator {
 
     /** Tells whether {@code host} runs a member that is in the leader's list of cluster members. */
     public boolean isMember(int host) {
-        Raft<?, ?, ?> raft = cluster.member(host);
-        return raft != null && members().stream().anyMatch(member -> member.id() == raft.id());
+        long id = cluster.runningId(host);
+return members().stream().anyMatch(member -> member.id() == id);
     }
 
     /**
@@ -137,16 +136,22 @@ public final class Operator {
         }
         for (Member member : members) {
             int host = hostOf(member.address());
-            RaftNode node = host < 0 || cluster.member(host) == null ? null : cluster.node(host);
+            RaftNode node = host < 0 || cluster.runningId(host) == 0 ? null : cluster.node(host);
             if (node == null
                     || node.id() != member.id()
                     || node.view().applied() < leader.commit()
                     || !node.view().configuration().equals(leader.configuration())) {
                 return false;
-            }
-        }
-        return true;
-    }
+}
+}
+List<Integer> voters = voters();
+return cluster.hostedGroups().stream().allMatch(group -> group.isCaughtUpOn(voters));
+}
+
+/** Returns the hosts of the members that vote. */
+public List<Integer> voters() {
+return members().stream().filter(member -> member.role() != Member.Role.LEARNER).map(member -> hostOf(member.address())).toList();
+}
 
     /**
      * Tells whether the member on {@code host} has an intact disk, that is, no fault has wiped or damaged the disk. A
@@ -265,11 +270,8 @@ public final class Operator {
         if (hostRecord.damagedId != 0 && cluster.startFailure(host) instanceof StorageException) {
             // The member refused to start because its disk is damaged. Follow the advice in the error message: give the
             // member an empty disk, and mark its id for removal from the cluster, so that the member can join again.
-            onDiskLost(host, hostRecord.damagedId);
-            hostRecord.damagedId = 0;
-            processes.host(host).replaceDisk();
-            cluster.setDamaged(host, false);
-            return;
+            replaceDamagedDisk(host);
+return;
         }
         processes.host(host).disk().clearFault();
         hostRecord.joins |= isUnknownToAJoiner(host);
@@ -284,6 +286,24 @@ public final class Operator {
             cluster.startJoining(host, others, hostRecord.replaces ? hostRecord.lostId : 0);
         } else {
             cluster.startFirst(host, firstHosts);
+        }
+    }
+
+    private void replaceDamagedDisk(int host) {
+        onDiskLost(host, hostRecords.get(host).damagedId);
+        hostRecords.get(host).damagedId = 0;
+        processes.host(host).replaceDisk();
+        cluster.setDamaged(host, false);
+    }
+
+    /** Restarts the stopped replicas of a running host. If one refuses its damaged files, the host is replaced instead. */
+    private void reviveReplicas(int host) {
+        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+            if (group.refusesDamage(host) && hostRecords.get(host).damagedId != 0) {
+                processes.kill(host);
+                replaceDamagedDisk(host);
+            }
+            group.revive(host);
         }
     }
 
@@ -307,8 +327,10 @@ public final class Operator {
     public void restartSome(SplittableRandom random) {
         for (int host = 0; host < processes.hosts(); host++) {
             if (!processes.isUp(host) && random.nextBoolean()) {
-                start(host);
-            }
+start(host);
+} else {
+reviveReplicas(host);
+}
         }
         removeLost();
     }
@@ -322,8 +344,9 @@ public final class Operator {
         leaveJoint();
         List<Member> members = members();
         for (int host = 0; host < processes.hosts(); host++) {
-            long id = cluster.id(host);
-            boolean wanted = members.isEmpty() || members.stream().anyMatch(member -> member.id() == id);
+            reviveReplicas(host);
+long id = cluster.id(host);
+boolean wanted = members.isEmpty() || members.stream().anyMatch(member -> member.id() == id);
             if (wanted && !hostRecords.get(host).retired && !processes.isUp(host)) {
                 start(host);
             }
@@ -353,7 +376,7 @@ public final class Operator {
                 hostRecord.replaces = false;
                 hostRecord.joins = true;
             } else {
-                cluster.onMember(cluster.leader(), "Raft.remove/1", raft -> raft.remove(id));
+                var unused = cluster.remove(cluster.leader(), id);
             }
         }
     }

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
@@ -40,13 +41,13 @@ public final class AvailabilityCheck {
         void write(int host, LongConsumer done);
     }
 
-    private final Cluster<?, ?> cluster;
+    private final RaftGroup<?, ?> cluster;
     private final Processes processes;
     private final Operator operator;
     private final FaultTimer timer;
     private final Writer writer;
 
-    AvailabilityCheck(Cluster<?, ?> cluster, Operator operator, FaultTimer timer, Writer writer) {
+    AvailabilityCheck(RaftGroup<?, ?> cluster, Operator operator, FaultTimer timer, Writer writer) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
@@ -169,8 +170,9 @@ public final class AvailabilityCheck {
                     continue;
                 }
                 waited = 0;
-                if (!processes.isUp(host)) {
-                    operator.start(host);
+                cluster.revive(host);
+if (!processes.isUp(host)) {
+operator.start(host);
                 }
             }
             return possible;

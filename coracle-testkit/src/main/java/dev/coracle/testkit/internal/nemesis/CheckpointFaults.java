@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Fault;
@@ -29,7 +31,7 @@ public final class CheckpointFaults {
     /** Roughly the number of disk operations that a member needs to take or receive a checkpoint. */
     private static final int OPERATIONS = 50;
 
-    private final Cluster<?, ?> cluster;
+    private final RaftGroup<?, ?> cluster;
     private final Processes processes;
     private final DiskMachines machines;
     private final Operator operator;
@@ -38,16 +40,15 @@ public final class CheckpointFaults {
     private final FaultTimer timer;
 
     CheckpointFaults(
-            Cluster<?, ?> cluster,
+            RaftGroup<?, ?> cluster,
             DiskMachines machines,
-            Operator operator,
-            ExtraClients extraClients,
+            Operator operator, DataLossFaults dataLoss, ExtraClients extraClients,
             FaultTimer timer) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.machines = machines;
         this.operator = operator;
-        this.dataLoss = new DataLossFaults(cluster, operator);
+        this.dataLoss = dataLoss;
         this.extraClients = extraClients;
         this.timer = timer;
     }
@@ -77,12 +78,12 @@ public final class CheckpointFaults {
                 snapshot(host);
             }
             case POWER_IN_CHECKPOINT ->
-                amidCheckpoint(host, random, () -> atOperation(disk, operation, () -> machine.losePowerAt(0)));
+                amidCheckpoint(host, random, () -> atOperation(host,  operation, () -> machine.losePowerAt(0)));
             case POWER_AFTER_CHECKPOINT ->
                 amidCheckpoint(host, random, () -> within(1, random, () -> processes.crash(host)));
             case FULL_IN_CHECKPOINT ->
                 amidCheckpoint(host, random, () -> {
-                    atOperation(disk, operation / 3, () -> disk.setCapacity(disk.usedBytes()));
+                    atOperation(host,  operation / 3, () -> disk.setCapacity(disk.usedBytes()));
                     within(4, random, () -> {
                         disk.clearFault();
                         disk.setCapacity(Long.MAX_VALUE);
@@ -92,7 +93,7 @@ public final class CheckpointFaults {
                 if (!dataLoss.reserveForDamage(host)) {
                     return false;
                 }
-                Runnable damage = () -> dataLoss.damageCheckpoint(host, fault == Fault.LOST_CHECKPOINT_FILE, random);
+                Runnable damage = () -> dataLoss.damageCheckpoint(cluster, host, fault == Fault.LOST_CHECKPOINT_FILE, random);
                 if (host == cluster.leader()) {
                     leaveBehind((host + 1) % processes.hosts(), random, damage);
                 } else {
@@ -103,7 +104,7 @@ public final class CheckpointFaults {
             case UNREADABLE_CHECKPOINT -> {
                 int leader = cluster.leader();
                 leaveBehind((leader + 1) % processes.hosts(), random, () -> {
-                    dataLoss.failCheckpointReads(leader, random);
+                    dataLoss.failCheckpointReads(cluster, leader, random);
                     within(15, random, processes.host(leader).disk()::clearFault);
                 });
             }
@@ -126,8 +127,10 @@ public final class CheckpointFaults {
             case NEW_LEADER_IN_TRANSFER -> {
                 int receiver = host == cluster.leader() ? (host + 1) % processes.hosts() : host;
                 SnapshotReception reception = processes.host(receiver).reception();
-                reception.limitRoom(
-                        text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
+                // The groups of a host share their disk, so no one of them can promise how much room it needs.
+if (cluster instanceof Deployment) {
+reception.limitRoom(text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
+}
                 leaveBehind(receiver, random, () -> {
                     reception.setDelays(random.split());
                     reception.atNextBegin(() -> timer.unlessEnded(Duration.ZERO, () -> changeLeader(receiver, random)));
@@ -211,10 +214,11 @@ public final class CheckpointFaults {
      * Schedules {@code action} to run while a member writes or reads a checkpoint on {@code disk}. {@code operation} is
      * the number of disk operations to let pass first, counted from the next access to a checkpoint file.
      */
-    private static void atOperation(SimDisk disk, int operation, Runnable action) {
+    private void atOperation(int host, int operation, Runnable action) {
+Path checkpoints = MemberFiles.checkpoints(cluster.directory(host));
         int[] count = {0};
-        disk.setFault((SimDisk.Operation kind, Path path) -> {
-            if ((count[0] > 0 || path.startsWith(MemberFiles.CHECKPOINTS)) && count[0]++ == operation) {
+        processes.host(host).disk().setFault((SimDisk.Operation kind, Path path) -> {
+            if ((count[0] > 0 || path.startsWith(checkpoints)) && count[0]++ == operation) {
                 action.run();
             }
         });

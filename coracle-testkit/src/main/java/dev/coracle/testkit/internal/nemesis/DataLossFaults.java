@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
@@ -25,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 public final class DataLossFaults {
     private static final int MAX_POLLS = 100;
 
-    private final Cluster<?, ?> cluster;
+    private final Deployment<?, ?> cluster;
     private final Processes processes;
     private final Operator operator;
 
-    public DataLossFaults(Cluster<?, ?> cluster, Operator operator) {
+    public DataLossFaults(Deployment<?, ?> cluster, Operator operator) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
@@ -40,11 +42,11 @@ public final class DataLossFaults {
      * not running or if the cluster might not survive losing that member's data.
      */
     public boolean lose(int host) {
-        Raft<?, ?, ?> raft = cluster.member(host);
-        if (raft == null || !operator.canLoseADisk()) {
+        long id = cluster.runningId(host);
+if (id == 0 || !operator.canLoseADisk()) {
             return false;
         }
-        operator.onDiskLost(host, raft.id());
+        operator.onDiskLost(host, id);
         processes.crash(host);
         processes.host(host).replaceDisk();
         return true;
@@ -61,24 +63,24 @@ public final class DataLossFaults {
         cluster.close(host);
         whenDown(host, MAX_POLLS, () -> {
             SimDisk disk = processes.host(host).disk();
-            WalReader log = WalReader.atEnd(disk, MemberFiles.LOG);
+            WalReader log = WalReader.atEnd(disk, cluster.logDirectory());
             boolean closed = log.isMarkedAsClosed();
-            List<String> segments = new ArrayList<>(disk.durableNames(MemberFiles.LOG));
+            List<String> segments = new ArrayList<>(disk.durableNames(cluster.logDirectory()));
             segments.removeIf(name -> !name.endsWith(".wal") || (!closed && name.equals(log.lastSegment())));
             boolean rotten = false;
             if (!segments.isEmpty()) {
                 String name = segments.get(random.nextInt(segments.size()));
-                Path path = MemberFiles.LOG.resolve(name);
+                Path path = cluster.logDirectory().resolve(name);
                 int end = name.equals(log.lastSegment()) ? log.end() : size(disk, path);
                 rotten = end > 0 && disk.rot(path, random.nextInt(end), random.nextInt(8));
             }
-            recordDamage(host, rotten);
-        });
+            recordDamage(cluster, host, rotten);
+});
         return true;
     }
 
     /** Flips a bit in a member's newest snapshot file. In half of the cases, the member is killed first. */
-    boolean rotSnapshot(int host, SplittableRandom random) {
+    boolean rotSnapshot(RaftGroup<?, ?> group, int host, SplittableRandom random) {
         if (!reserveForDamage(host)) {
             return false;
         }
@@ -86,15 +88,18 @@ public final class DataLossFaults {
         if (random.nextBoolean()) {
             processes.kill(host);
         }
-        List<String> snapshots = new ArrayList<>(disk.durableNames(MemberFiles.SNAPSHOTS));
+        // The summary is the snapshot of a host's journal.
+boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
+Path directory = summary ? MemberFiles.SUMMARIES : MemberFiles.snapshots(group.directory(host));
+List<String> snapshots = new ArrayList<>(disk.durableNames(directory));
         snapshots.removeIf(name -> !name.endsWith(".snap"));
         boolean rotten = false;
         if (!snapshots.isEmpty()) {
-            Path path = MemberFiles.SNAPSHOTS.resolve(snapshots.get(snapshots.size() - 1));
+            Path path = directory.resolve(snapshots.get(snapshots.size() - 1));
             int size = size(disk, path);
             rotten = size > 0 && disk.rot(path, random.nextInt(size), random.nextInt(8));
         }
-        recordDamage(host, rotten);
+        recordDamage(group, host, rotten);
         return true;
     }
 
@@ -102,27 +107,45 @@ public final class DataLossFaults {
      * Damages one file of a member's checkpoint: deletes the file if {@code removes} is true, and otherwise flips a bit
      * in it. Call this only after {@link #reserveForDamage} has returned true for the host.
      */
-    void damageCheckpoint(int host, boolean removes, SplittableRandom random) {
+    void damageCheckpoint(RaftGroup<?, ?> group, int host, boolean removes, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
-        Path path = anyCheckpointFile(disk, random);
-        int size = size(disk, path);
-        boolean found = size > 0 && cluster.member(host) != null && exists(disk.process(), path);
+        Path path = anyCheckpointFile(disk, MemberFiles.checkpoints(group.directory(host)), random);
+damageFile(group, host, path, removes, random);
+}
+
+/** Damages one of the files that hold a hosted replica's committed entries. */
+boolean damageEntries(RaftGroup<?, ?> group, int host, SplittableRandom random) {
+Path directory = group.directory(host);
+List<String> names = new ArrayList<>(processes.host(host).disk().durableNames(directory));
+names.removeIf(name -> !name.endsWith(".entries"));
+if (names.isEmpty() || !reserveForDamage(host)) {
+return false;
+}
+damageFile(group, host, directory.resolve(names.get(random.nextInt(names.size()))), random.nextBoolean(), random);
+return true;
+}
+
+private void damageFile(RaftGroup<?, ?> group, int host, Path path, boolean removes, SplittableRandom random) {
+SimDisk disk = processes.host(host).disk();
+int size = size(disk, path);
+        boolean found = size > 0 && group.runningId(host) != 0 && exists(disk.process(), path);
         if (found && removes) {
             disk.remove(path);
         }
-        recordDamage(host, found && (removes || disk.rot(path, random.nextInt(size), random.nextInt(8))));
+        recordDamage(group, host, found && (removes || disk.rot(path, random.nextInt(size), random.nextInt(8))));
     }
 
     /**
      * Picks one file of a member's checkpoint, and makes every read of that file fail. Later checkpoints may contain
      * hard links to the same file. Reads through those links fail too.
      */
-    void failCheckpointReads(int host, SplittableRandom random) {
+    void failCheckpointReads(RaftGroup<?, ?> group, int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
-        Path file = anyCheckpointFile(disk, random);
+        Path checkpoints = MemberFiles.checkpoints(group.directory(host));
+Path file = anyCheckpointFile(disk, checkpoints, random);
         disk.setFault((operation, path) -> {
             boolean same = path.equals(file)
-                    || (path.startsWith(MemberFiles.CHECKPOINTS)
+                    || (path.startsWith(checkpoints)
                             && path.endsWith(Tables.TABLES + "/" + file.getFileName()));
             if (same && operation == SimDisk.Operation.READ) {
                 throw new IOException("Input/output error");
@@ -130,8 +153,8 @@ public final class DataLossFaults {
         });
     }
 
-    private static Path anyCheckpointFile(SimDisk disk, SplittableRandom random) {
-        Path path = MemberFiles.CHECKPOINTS;
+    private static Path anyCheckpointFile(SimDisk disk, Path checkpoints, SplittableRandom random) {
+Path path = checkpoints;
         for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
             // Descend into a random entry of this directory. Taking the larger of two random indexes favors names that
             // sort last, which are those of the newest checkpoint and of its data files.
@@ -146,9 +169,9 @@ public final class DataLossFaults {
     void rotTail(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         processes.crash(host);
-        WalReader log = WalReader.atEnd(disk, MemberFiles.LOG);
+        WalReader log = WalReader.atEnd(disk, cluster.logDirectory());
         if (!log.lastSegment().isEmpty()) {
-            disk.rot(MemberFiles.LOG.resolve(log.lastSegment()), log.end() + random.nextInt(600), random.nextInt(8));
+            disk.rot(cluster.logDirectory().resolve(log.lastSegment()), log.end() + random.nextInt(600), random.nextInt(8));
         }
     }
 
@@ -158,18 +181,18 @@ public final class DataLossFaults {
      * at the same time.
      */
     boolean reserveForDamage(int host) {
-        Raft<?, ?, ?> raft = cluster.member(host);
-        if (raft == null || !operator.canLoseADisk()) {
+        long id = cluster.runningId(host);
+if (id == 0 || !operator.canLoseADisk()) {
             return false;
         }
-        operator.setDamagedId(host, raft.id());
+        operator.setDamagedId(host, id);
         return true;
     }
 
-    private void recordDamage(int host, boolean rotten) {
+    private void recordDamage(RaftGroup<?, ?> group, int host, boolean rotten) {
         if (rotten) {
             processes.note("the disk of host " + host + " is damaged");
-            cluster.setDamaged(host, true);
+            group.setDamaged(host, true);
         } else {
             operator.setDamagedId(host, 0);
         }

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Cluster;
@@ -19,7 +20,7 @@ final class LeaderFaults {
     /** The maximum number of times that a run repeats each kind of test for stale reads from a former leader. */
     static final int MAX_PROBES = 12;
 
-    private final Cluster<?, ?> cluster;
+    private final RaftGroup<?, ?> cluster;
     private final Processes processes;
     private final Operator operator;
     private final MemberFaults members;
@@ -29,7 +30,7 @@ final class LeaderFaults {
     private int probes;
 
     LeaderFaults(
-            Cluster<?, ?> cluster,
+            RaftGroup<?, ?> cluster,
             Operator operator,
             MemberFaults members,
             NetworkFaults network,
@@ -112,7 +113,7 @@ final class LeaderFaults {
         processes.kill(host);
         operator.start(host);
         timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> {
-            if (timer.hasEnded() || cluster.member(host) == null) {
+            if (timer.hasEnded() || cluster.runningId(host) == 0) {
                 return;
             }
             if (times > 1) {
@@ -159,7 +160,7 @@ final class LeaderFaults {
     void transferAndDeafen(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
         timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {
-            if (!timer.hasEnded() && members.transfer(leader, random)) {
+            if (!timer.hasEnded() && members.transfer(cluster, leader, random)) {
                 cluster.setAtHandover(() -> {
                     if (timer.hasEnded() || timer.isHeld()) {
                         return;

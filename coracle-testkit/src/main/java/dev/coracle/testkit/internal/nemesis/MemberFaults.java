@@ -1,5 +1,8 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import java.util.Objects;
 import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
@@ -32,12 +35,12 @@ public final class MemberFaults {
     private static final int MAX_HOSTS = 9;
     private static final int MAX_MEMBERS = 7;
 
-    private final Cluster<?, ?> cluster;
+    private final Deployment<?, ?> cluster;
     private final Processes processes;
     private final Operator operator;
     private final RemoteClient<ClusterClient> console;
 
-    public MemberFaults(Cluster<?, ?> cluster, Operator operator, RemoteClient<ClusterClient> console) {
+    public MemberFaults(Deployment<?, ?> cluster, Operator operator, RemoteClient<ClusterClient> console) {
         this.console = console;
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -45,17 +48,16 @@ public final class MemberFaults {
     }
 
     /** Requests a transfer of leadership to a random member. */
-    boolean transfer(int host, SplittableRandom random) {
-        Raft<?, ?, ?> asked = cluster.member(host);
-        List<Member> members = asked == null ? List.of() : asked.members();
+    boolean transfer(RaftGroup<?, ?> group, int host, SplittableRandom random) {
+List<Member> members = group.members(host);
         if (members.isEmpty()) {
             return false;
         }
         long id = members.get(random.nextInt(members.size())).id();
-        var unused = ask(
-                host,
-                random,
-                "transferLeadership/1",
+        if (!group.equals(cluster)) {
+return group.onMember(host, "Raft.transferLeadership/1", raft -> raft.transferLeadership(id));
+}
+var unused = ask(host, random, "transferLeadership/1",
                 raft -> raft.transferLeadership(id),
                 client -> client.transferLeadership(id));
         return true;
@@ -72,18 +74,21 @@ public final class MemberFaults {
             Function<Raft<?, ?, ?>, CompletableFuture<?>> byMember,
             Function<ClusterClient, CompletableFuture<?>> byClient) {
         Raft<?, ?, ?> raft = cluster.member(host);
-        Duration timeout = Timing.REQUEST_TIMEOUT;
+        
         if (raft != null && random.nextInt(3) > 0) {
-            return cluster.calls().make(processes.process(host), "Raft." + call, timeout, () -> byMember.apply(raft));
+            return cluster.calls().make(processes.process(host), "Raft." + call, Timing.REQUEST_TIMEOUT, () -> byMember.apply(raft));
         }
-        ClusterClient client = console.get();
-        return console.track(cluster.calls()
-                .make(console.process(), "ClusterClient." + call, timeout, () -> byClient.apply(client)));
+        return askConsole(call, byClient);
+}
+
+private CompletableFuture<?> askConsole(String call, Function<ClusterClient, CompletableFuture<?>> byClient) {
+ClusterClient client = console.get();
+return console.track(cluster.calls().make(console.process(), "ClusterClient." + call, Timing.REQUEST_TIMEOUT, () -> byClient.apply(client)));
     }
 
     /** Tells the member on a host to start an election. */
-    boolean campaign(int host) {
-        Raft<?, ?, ?> raft = cluster.member(host);
+    boolean campaign(RaftGroup<?, ?> group, int host) {
+Raft<?, ?, ?> raft = group.member(host);
         if (raft != null) {
             cluster.calls().run(processes.process(host), "Raft.campaign/0", raft::campaign);
         }
@@ -91,8 +96,8 @@ public final class MemberFaults {
     }
 
     /** Tells a member to forget its leader. */
-    boolean forgetLeader(int host) {
-        RaftNode node = cluster.node(host);
+    boolean forgetLeader(RaftGroup<?, ?> group, int host) {
+RaftNode node = group.node(host);
         if (node == null) {
             return false;
         }
@@ -103,12 +108,11 @@ public final class MemberFaults {
 
     /** Asks the member on a host to leave the cluster. */
     boolean leave(int host) {
-        Raft<?, ?, ?> raft = cluster.member(host);
-        if (raft == null || !operator.mayAskForFewerVoters()) {
+if (cluster.runningId(host) == 0 || !operator.mayAskForFewerVoters()) {
             return false;
         }
         operator.onVoterReduction(
-                cluster.calls().make(processes.process(host), "Raft.leave/0", Timing.REQUEST_TIMEOUT, raft::leave));
+                cluster.leave(host));
         return true;
     }
 
@@ -117,22 +121,24 @@ public final class MemberFaults {
      * client.
      */
     boolean remove(int host, SplittableRandom random) {
-        Raft<?, ?, ?> target = cluster.member(host);
-        if (target == null || !operator.mayAskForFewerVoters()) {
+        long id = cluster.runningId(host);
+if (id == 0 || !operator.mayAskForFewerVoters()) {
             return false;
         }
-        long id = target.id();
+        
         operator.onVoterReduction(
                 random.nextInt(3) == 0
                         ? change(MemberChanges.none().remove(id), random)
-                        : ask(
-                                random.nextInt(processes.hosts()),
-                                random,
-                                "remove/1",
-                                raft -> raft.remove(id),
-                                client -> client.remove(id)));
-        return true;
-    }
+                        : askToRemove(id, random));
+return true;
+}
+
+private CompletableFuture<?> askToRemove(long id, SplittableRandom random) {
+int asked = random.nextInt(processes.hosts());
+return cluster.runningId(asked) != 0 && random.nextInt(3) > 0
+? Objects.requireNonNull(cluster.remove(asked, id))
+: askConsole("remove/1", client -> client.remove(id));
+}
 
     /** Requests the demotion of the member on a host, even if other members are down or unreachable. */
     boolean demote(int host, SplittableRandom random) {
@@ -210,25 +216,34 @@ public final class MemberFaults {
 
     /**
      * Asks the leader to promote or demote the members on {@code hosts}, all in one configuration change. The request
-     * uses Coracle's compatibility RPC for the Raft library raftify.
+     * uses Coracle's compatibility RPC for the Raft library raftify. Hosts do not serve that, and are asked by a client.
      */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();
         List<ConfChangeSingle> changes = new ArrayList<>();
         for (int host : hosts) {
-            Raft<?, ?, ?> member = cluster.member(host);
-            if (member == null) {
+            long id = cluster.runningId(host);
+if (id == 0) {
                 return false;
             }
             addresses.add(processes.address(host));
-            changes.add(new ConfChangeSingle(type, member.id()));
+            changes.add(new ConfChangeSingle(type, id));
         }
         int asked = cluster.leader();
         if (asked < 0) {
             return false;
         }
-        processes.within(asked, () -> {
-            RaftServiceHandler service = processes.network().service(processes.address(asked));
+        if (!cluster.hostedGroups().isEmpty()) {
+MemberChanges all = MemberChanges.none();
+for (int host : hosts.stream().distinct().toList()) {
+all = type == ConfChangeType.ADD_NODE ? all.promote(cluster.id(host)) : all.demote(cluster.id(host));
+}
+MemberChanges asking = all;
+var unused = askConsole("change/1", client -> client.change(asking)).thenRun(() -> done.complete(true));
+return true;
+}
+processes.within(asked, () -> {
+RaftServiceHandler service = processes.network().service(processes.address(asked));
             if (service != null) {
                 service.changeConfig(new ChangeConfigArgs(addresses, changes), new RaftServiceHandler.Reply<>() {
                     @Override

@@ -1,5 +1,8 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import java.util.function.BooleanSupplier;
 import dev.coracle.Raft;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Fault;
@@ -30,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * could survive: the {@link Operator} allows only one voter at a time to lose its data.
  */
 public final class Nemesis {
-    private static final int MAX_OVERLOADS = 3;
 
     /** About how long a bundle of commands is under way. */
     private static final long BUNDLE_NANOS = 2_000_000;
@@ -43,7 +45,7 @@ public final class Nemesis {
             Fault.EMPTY_FOUNDER,
             Fault.ROTTEN_LOG,
             Fault.ROTTEN_CHECKPOINT,
-            Fault.LOST_CHECKPOINT_FILE);
+            Fault.LOST_CHECKPOINT_FILE, Fault.ROTTEN_GROUP_FILE);
 
     /**
      * Sets how often an injected fault is followed by an {@link AvailabilityCheck}: once per this many faults, on
@@ -53,24 +55,20 @@ public final class Nemesis {
      */
     private static final int FAULTS_PER_TRIAL = 10;
 
-    private final Cluster<?, ?> cluster;
+    private final Deployment<?, ?> cluster;
     private final Processes processes;
     private final SplittableRandom random;
     private final SplittableRandom healing;
     private final Plan plan;
-    private final ExtraClients extraClients;
     private final Operator operator;
     private final NetworkFaults network;
     private final ProcessFaults processFaults;
     private final DiskFaults diskFaults;
     private final DataLossFaults dataLoss;
-    private final LeaderFaults leaders;
     private final MemberFaults members;
     private final VersionFaults versions;
-    private final @Nullable CheckpointFaults checkpoints;
     private final OtherClusters otherClusters;
     private final FaultTimer timer;
-    private final AvailabilityCheck availability;
 
     private final List<Fault> faults;
     private final long meanPauseNanos;
@@ -84,6 +82,16 @@ public final class Nemesis {
 
     private int faultsDrawn;
 
+
+private final List<GroupFaults> groups = new ArrayList<>();
+
+private final List<GroupFaults> groupsOnDisk;
+
+/** The group at which the current fault is aimed. */
+private GroupFaults focus;
+
+private BooleanSupplier declareGroups = () -> false;
+
     /**
      * The random number generator for the fault that is being injected. Each fault gets its own generator, so that a
      * replay which skips one fault does not change the random choices of the other faults.
@@ -91,13 +99,12 @@ public final class Nemesis {
     private SplittableRandom faultRandom = new SplittableRandom(0);
 
     public Nemesis(
-            Cluster<?, ?> cluster,
+            Deployment<?, ?> cluster,
             SplittableRandom random,
             Operator operator,
             Set<Fault> allowed,
             Plan plan,
-            ExtraClients extraClients,
-            AvailabilityCheck.Writer writer,
+            List<Target> targets,
             MemberFaults members,
             OtherClusters otherClusters,
             Releases releases,
@@ -107,26 +114,31 @@ public final class Nemesis {
         this.random = random;
         this.healing = random.split();
         this.plan = plan;
-        this.extraClients = extraClients;
+        
         this.operator = operator;
         this.otherClusters = otherClusters;
         this.timer = new FaultTimer(processes);
-        this.availability = new AvailabilityCheck(cluster, operator, timer, writer);
+        
         this.network = new NetworkFaults(processes, timer);
         this.processFaults = new ProcessFaults(processes, timer, clocksJump);
         this.diskFaults = new DiskFaults(processes, timer);
         this.dataLoss = new DataLossFaults(cluster, operator);
-        this.leaders = new LeaderFaults(cluster, operator, members, network, extraClients, timer);
+        
         this.members = members;
-        this.versions = new VersionFaults(processes, releases, operator, members, writer, timer);
-        this.checkpoints = cluster.diskMachines()
-                .map(machines -> new CheckpointFaults(cluster, machines, operator, extraClients, timer))
-                .orElse(null);
+        this.versions = new VersionFaults(processes, releases, operator, members, targets.get(0).writer(), timer);
+        targets.forEach(this::add);
+boolean hosts = !cluster.hostedGroups().isEmpty();
+if (hosts) {
+groups.add(new GroupFaults(cluster, targets.get(0), operator, members, network, dataLoss, timer));
+}
+this.groupsOnDisk = groups.stream().filter(group -> group.checkpoints() != null).toList();
+this.focus = groups.get(0);
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
             // Enable only a random subset of the kinds of fault in this run. With fewer kinds, each enabled kind occurs
             // more often, so a particular combination of them is more likely to overlap in time.
-            if ((checkpoints != null || !CheckpointFaults.ALL.contains(fault)) && random.nextInt(3) > 0) {
+            boolean possible = (!groupsOnDisk.isEmpty() || !CheckpointFaults.ALL.contains(fault)) && (hosts || !GroupFaults.OF_HOSTS.contains(fault));
+if (possible && random.nextInt(3) > 0) {
                 chosen.add(fault);
             }
         }
@@ -134,7 +146,17 @@ public final class Nemesis {
         meanPauseNanos = Timing.ELECTION_NANOS / 2 + random.nextLong(3 * Timing.ELECTION_NANOS);
     }
 
-    /** Returns, for each kind of fault, how many times it has been injected in this run. */
+    /** Aims later faults at this group too. */
+public void add(Target target) {
+groups.add(new GroupFaults(target.group(), target, operator, members, network, dataLoss, timer));
+}
+
+/** Sets what {@link Fault#NEW_GROUPS} calls before it restarts the hosts. It returns false if no groups are left to declare. */
+public void setDeclareGroups(BooleanSupplier action) {
+declareGroups = action;
+}
+
+/** Returns, for each kind of fault, how many times it has been injected in this run. */
     public Map<Fault, Integer> done() {
         return done;
     }
@@ -148,7 +170,8 @@ public final class Nemesis {
     }
 
     public void begin() {
-        if (checkpoints != null) {
+CheckpointFaults checkpoints = focus.checkpoints();
+if (checkpoints != null && cluster.hostedGroups().isEmpty()) {
             checkpoints.begin(random.split());
         }
         if (!faults.isEmpty()) {
@@ -170,8 +193,8 @@ public final class Nemesis {
      * Otherwise it is a random host.
      */
     private int victim() {
-        int leader = cluster.leader();
-        return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
+        int leader = focus.group().leader();
+return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
     }
 
     private void injectNext() {
@@ -181,15 +204,17 @@ public final class Nemesis {
         int number = faultsDrawn++;
         faultRandom = random.split();
         Fault fault = nextFault();
-        int host = victim();
+        List<GroupFaults> choice = CheckpointFaults.ALL.contains(fault) ? groupsOnDisk : groups;
+focus = choice.get(choice.size() == 1 ? 0 : faultRandom.nextInt(choice.size()));
+int host = victim();
         if (plan.hasFault(number) && inject(fault, host)) {
             injectedNumbers.set(number);
-            processes.note("fault " + number + ": " + fault + ", host " + host);
+            processes.note("fault " + number + ": " + fault + ", host " + host + (focus.group() instanceof HostedGroup<?, ?> group ? ", " + group.name() : ""));
             done.merge(fault, 1, Integer::sum);
             boolean stillAnswers =
                     fault == Fault.HANGING_MACHINE || fault == Fault.HANGING_DISK || fault == Fault.FULL_DISK;
             if (!timer.isHeld() && faultRandom.nextInt(stillAnswers ? 2 : FAULTS_PER_TRIAL) == 0) {
-                availability.check(host, faultRandom);
+                focus.availability().check(host, faultRandom);
             }
         }
         timer.after(pause(random), this::injectNext);
@@ -208,7 +233,7 @@ public final class Nemesis {
         }
         List<Fault> rare = faults.stream().filter(LOSE_A_DISK::contains).toList();
         List<Fault> choice = !rare.isEmpty() && operator.canLoseADisk() && faultRandom.nextInt(3) == 0 ? rare : faults;
-        if (checkpoints != null && faultRandom.nextInt(3) == 0) {
+        if (!groupsOnDisk.isEmpty() && faultRandom.nextInt(3) == 0) {
             List<Fault> own =
                     faults.stream().filter(CheckpointFaults.ALL::contains).toList();
             choice = own.isEmpty() ? choice : own;
@@ -258,7 +283,7 @@ public final class Nemesis {
                 network.inject(fault, host, faultRandom);
             case RESETS -> {
                 // The usual clients send one request at a time, so only a crowd fills a bundle for a reset to cut.
-                extraClients.ask(host, 8, faultRandom);
+                focus.clients().ask(host, 8, faultRandom);
                 timer.after(
                         Duration.ofNanos(faultRandom.nextLong(BUNDLE_NANOS)),
                         () -> network.inject(fault, host, faultRandom));
@@ -266,8 +291,6 @@ public final class Nemesis {
             }
             case SLOW_DISK, HANGING_DISK, FULL_DISK, SYNC_ERROR, WRITE_ERROR ->
                 diskFaults.inject(fault, host, faultRandom);
-            case CRASH_LOOP ->
-                processes.ifUp(host, () -> leaders.crashLoop(host, 1 + faultRandom.nextInt(5), faultRandom));
             case CLOSE -> processes.ifUp(host, () -> cluster.close(host));
             case ROLLING_RESTART -> {
                 for (int i = 0; i < processes.hosts(); i++) {
@@ -280,40 +303,26 @@ public final class Nemesis {
                 }
                 yield true;
             }
-            case PAUSE -> processes.ifUp(host, () -> leaders.freeze(host, faultRandom));
             case ISOLATE -> {
                 processes.isolate(host);
-                leaders.maybeProbe(host, faultRandom);
+                focus.leaders().maybeProbe(host, faultRandom);
                 mendLater(processes::mend);
                 yield true;
             }
             case DEAF -> {
                 network.deafen(host);
-                leaders.maybeProbe(host, faultRandom);
+                focus.leaders().maybeProbe(host, faultRandom);
                 mendLater(processes::mend);
                 yield true;
             }
-            case LEAVE_BEHIND -> {
-                int leader = cluster.leader();
-                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < MAX_OVERLOADS;
-                if (begins) {
-                    leaders.leaveBehind(leader, faultRandom);
-                }
-                yield begins;
-            }
             case PARTITION -> {
                 network.partition(faultRandom);
-                leaders.maybeProbe(host, faultRandom);
+                focus.leaders().maybeProbe(host, faultRandom);
                 mendLater(processes::mend);
                 yield true;
             }
             case ROTTEN_LOG -> dataLoss.rotLog(host, faultRandom);
             case ROTTEN_TAIL -> processes.ifUp(host, () -> dataLoss.rotTail(host, faultRandom));
-            case ROTTEN_SNAPSHOT -> dataLoss.rotSnapshot(host, faultRandom);
-            case OVERLOAD ->
-                done.getOrDefault(fault, 0) < MAX_OVERLOADS
-                        && processes.ifUp(
-                                host, () -> extraClients.ask(host, 10 + faultRandom.nextInt(20), faultRandom));
             case EMPTY_DISK -> dataLoss.lose(host);
             case EMPTY_CONTAINER -> {
                 boolean lost = dataLoss.lose(host);
@@ -357,26 +366,10 @@ public final class Nemesis {
                 }
                 yield begun;
             }
-            case TRANSFER -> members.transfer(host, faultRandom);
-            case TRANSFER_UNHEARD -> {
-                int leader = cluster.leader();
-                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < LeaderFaults.MAX_PROBES;
-                yield begins && processes.ifUp(leader, () -> leaders.transferAndDeafen(leader, faultRandom));
-            }
-            case STEP_DOWN -> {
-                RaftNode node = cluster.node(host);
-                yield node != null
-                        && cluster.onMember(
-                                host,
-                                "Raft.stepDown/1",
-                                raft -> raft.stepDown(node.view().term()));
-            }
-            case FORGET_LEADER -> members.forgetLeader(host);
-            case SNAPSHOT -> cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot);
             case JOIN_AMID_SNAPSHOT -> {
                 machine.setSlowSnapshots(10 * Timing.ELECTION_NANOS);
                 mendLater(() -> machine.setSlowSnapshots(0));
-                yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
+                yield inject(Fault.SNAPSHOT, host) && members.join(1);
             }
             case SECOND_CLUSTER -> {
                 // This fault moves the host to a new address, and starts a second cluster with one member at the old
@@ -415,24 +408,10 @@ public final class Nemesis {
                         && processes.ifUp(host, machine::makeNextCommandThrow);
             case MIXED_VERSIONS -> {
                 versions.inject(host, faultRandom);
-                yield true;
-            }
-            case CAMPAIGN -> members.campaign(host);
-            case REFUSALS -> {
-                int leader = cluster.leader();
-                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < LeaderFaults.MAX_PROBES;
-                yield begins && processes.ifUp(leader, () -> leaders.refuseConnections(leader, faultRandom));
-            }
-            case FAILED_CHECKPOINT,
-                    POWER_IN_CHECKPOINT,
-                    POWER_AFTER_CHECKPOINT,
-                    FULL_IN_CHECKPOINT,
-                    ROTTEN_CHECKPOINT,
-                    LOST_CHECKPOINT_FILE,
-                    NO_HARD_LINKS,
-                    BACK_TO_HEAP,
-                    UNREADABLE_CHECKPOINT,
-                    NEW_LEADER_IN_TRANSFER -> checkpoints != null && checkpoints.inject(fault, host, faultRandom);
+yield true;
+}
+case NEW_GROUPS -> declareGroups.getAsBoolean() && inject(Fault.ROLLING_RESTART, host);
+default -> focus.inject(fault, host, done.getOrDefault(fault, 0), faultRandom);
         };
     }
 
@@ -462,7 +441,7 @@ public final class Nemesis {
             broken |= inject(causes.get(faultRandom.nextInt(causes.size())), host);
         }
         if (broken) {
-            availability.checkChange(hosts, faultRandom, change);
+            focus.availability().checkChange(hosts, faultRandom, change);
         }
         return broken;
     }
@@ -473,8 +452,9 @@ public final class Nemesis {
      * host, and cuts its power while it appends the missed entries.
      */
     private void tearAppend(int host, SplittableRandom faultRandom) {
-        network.deafen(host);
-        if (faultRandom.nextBoolean() || !members.join(1)) {
+        LeaderFaults leaders = focus.leaders();
+network.deafen(host);
+if (faultRandom.nextBoolean() || !members.join(1)) {
             members.remove(anyHost(), faultRandom);
         }
         Duration half = Duration.ofNanos(Timing.ELECTION_NANOS / 5 + faultRandom.nextLong(Timing.ELECTION_NANOS));

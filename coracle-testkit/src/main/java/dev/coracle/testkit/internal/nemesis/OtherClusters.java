@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.nemesis;
 
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
 import dev.coracle.Member;
@@ -41,7 +42,7 @@ public final class OtherClusters {
 
     private static final int CHECKS = 8;
 
-    private final Cluster<?, ?> cluster;
+    private final Deployment<?, ?> cluster;
     private final Processes processes;
     private final ClusterKind kind;
     private final Runnable beforeReuse;
@@ -53,7 +54,7 @@ public final class OtherClusters {
      * @param kind whether the cluster under test runs the key-value store or an application's own state machine
      * @param beforeReuse is called each time before an extra cluster starts at a member's former address
      */
-    public OtherClusters(Cluster<?, ?> cluster, ClusterKind kind, Runnable beforeReuse) {
+    public OtherClusters(Deployment<?, ?> cluster, ClusterKind kind, Runnable beforeReuse) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.kind = kind;

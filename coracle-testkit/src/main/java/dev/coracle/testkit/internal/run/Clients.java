@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.ClientSession;
 import dev.coracle.Consistency;
 import dev.coracle.Proposer;
@@ -39,9 +40,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
      * @param sessions whether commands belong to sessions, and are retried when their outcome is unknown
      * @param leases whether some reads use the leader's lease
      * @param timeout the timeout of each request
+     * @param groups how many groups have such clients; they rest that many times as long
      */
-    record Settings(boolean sessions, boolean leases, Duration timeout) {
-        /**
+    record Settings(boolean sessions, boolean leases, Duration timeout, int groups) {
+/**
          * How long a client waits for an answer before giving up. A paused or dead member never reports that a request
          * has timed out, so the client needs this limit of its own.
          */
@@ -51,11 +53,11 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     }
 
     private final Settings settings;
-    private final Cluster<Numbered<C>, Numbered<R>> cluster;
+    private final RaftGroup<Numbered<C>, Numbered<R>> cluster;
     private final Processes processes;
     private final Application<C, R, S> application;
     private final CommandLedger ledger;
-    private final RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remote;
+    private final Gateway.Factory<Numbered<C>, Numbered<R>> remote;
     private final Workload<C, R, S> workload;
     private final SplittableRandom random;
     private final History<Object, R> history = new History<>();
@@ -67,10 +69,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private int extraClients;
 
     Clients(
-            Cluster<Numbered<C>, Numbered<R>> cluster,
+            RaftGroup<Numbered<C>, Numbered<R>> cluster,
             Application<C, R, S> application,
             CommandLedger ledger,
-            RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remote,
+            Gateway.Factory<Numbered<C>, Numbered<R>> remote,
             Workload<C, R, S> workload,
             SplittableRandom random,
             int actions,
@@ -88,7 +90,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.left = actions;
         this.plan = plan;
         int count = 2 + random.nextInt(8);
-        this.meanPauseNanos = count * (4_000_000 + random.nextLong(24_000_000));
+        this.meanPauseNanos = settings.groups * count * (4_000_000 + random.nextLong(24_000_000));
         for (int i = 0; i < count; i++) {
             clients.add(new Client("client " + i, i % 3 == 1));
         }
@@ -100,7 +102,12 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     void begin() {
         clients.forEach(Client::rest);
-    }
+}
+
+/** Begins no further requests. */
+void end() {
+left = 0;
+}
 
     /** Tells whether the clients have sent all the requests planned for this run, and no client is still waiting. */
     boolean areDone() {
@@ -373,7 +380,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     private Gateway<Numbered<C>, Numbered<R>> gateway(int host, boolean isRemote) {
         return isRemote
-                ? new Gateway.Remote<>(cluster.calls(), remote, settings.timeout, random)
+                ? remote.open(host, settings.timeout, random)
                 : new Gateway.Embedded<>(cluster, host, settings.timeout, random);
     }
 

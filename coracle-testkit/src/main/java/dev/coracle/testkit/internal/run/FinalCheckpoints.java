@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.DiskMachines;
@@ -18,12 +19,12 @@ import java.util.List;
  * has an in-memory state machine or whose files may have undetected damage.
  */
 final class FinalCheckpoints {
-    private final Cluster<?, ?> cluster;
+    private final RaftGroup<?, ?> cluster;
     private final Processes processes;
     private final DiskMachines machines;
     private final RunSteps steps;
 
-    FinalCheckpoints(Cluster<?, ?> cluster, DiskMachines machines, RunSteps steps) {
+    FinalCheckpoints(RaftGroup<?, ?> cluster, DiskMachines machines, RunSteps steps) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.machines = machines;
@@ -50,16 +51,15 @@ final class FinalCheckpoints {
             steps.recover(untilNanos);
         }
         for (int host = 0; host < processes.hosts(); host++) {
-            while (steps.operator().isMember(host)
-                    && list(host, MemberFiles.CHECKPOINTS).size() > 1) {
-                boolean secondSnapshot = list(host, MemberFiles.SNAPSHOTS).stream()
+            while (steps.operator().isMember(host) && cluster.member(host) != null && list(host, MemberFiles.checkpoints(cluster.directory(host))).size() > 1) {
+                boolean secondSnapshot = list(host, MemberFiles.snapshots(cluster.directory(host))).stream()
                                 .filter(DiskMachines::isSnapshot)
                                 .count()
                         > 1;
                 RunSteps.require(
                         secondSnapshot ? Invariant.ROOM_SUFFICES : Invariant.ONE_CHECKPOINT_KEPT,
                         processes.time().toNanos() < untilNanos,
-                        "host " + host + " keeps " + list(host, MemberFiles.CHECKPOINTS));
+                        "host " + host + " keeps " + list(host, MemberFiles.checkpoints(cluster.directory(host))));
                 processes.run(RunSteps.STEP);
             }
         }

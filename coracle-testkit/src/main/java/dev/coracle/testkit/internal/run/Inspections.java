@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import java.util.Objects;
 import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
@@ -56,20 +58,21 @@ final class Inspections<C, R extends @Nullable Object> {
      */
     private static final long WITHOUT_LEADER_NANOS = 3 * Timing.ELECTION_NANOS;
 
-    private final Cluster<Numbered<C>, Numbered<R>> cluster;
+    private final RaftGroup<Numbered<C>, Numbered<R>> cluster;
     private final Processes processes;
     private final Application<C, R, ?> application;
     private final CommandLedger ledger;
-    private final RemoteClient<ClusterClient> console;
+    
+/** Null for a hosted group, because a {@link ClusterClient} addresses the cluster of hosts. */
+private final @Nullable RemoteClient<ClusterClient> console;
     private final CallTracker calls;
     private final SplittableRandom random;
     private boolean over;
 
     Inspections(
-            Cluster<Numbered<C>, Numbered<R>> cluster,
+            RaftGroup<Numbered<C>, Numbered<R>> cluster,
             Application<C, R, ?> application,
-            CommandLedger ledger,
-            RemoteClient<ClusterClient> console,
+            CommandLedger ledger, @Nullable RemoteClient<ClusterClient> console,
             SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -80,12 +83,13 @@ final class Inspections<C, R extends @Nullable Object> {
         this.random = random;
     }
 
-    void begin() {
-        processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)), () -> {
+    /** Begins the calls. The more groups are inspected, the fewer each gets. */
+void begin(int groups) {
+        processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS * groups)), () -> {
             if (!over) {
                 inspect(random.nextInt(processes.hosts()));
-                begin();
-            }
+                begin(groups);
+}
         });
     }
 
@@ -126,15 +130,16 @@ final class Inspections<C, R extends @Nullable Object> {
             return;
         }
         SimProcess process = processes.process(host);
-        switch (random.nextInt(11)) {
+        int call = random.nextInt(11);
+switch (console == null && (call == 3 || call == 4) ? 2 : call) {
             case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
             case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
             case 2 -> check(calls.make(process, "Raft.reports/0", REPORT_TIMEOUT, raft::reports), this::checkReports);
             case 3 ->
-                check(remotely("ClusterClient.status/0", REPORT_TIMEOUT, console.get()::status), this::checkReports);
+                check(remotely("ClusterClient.status/0", REPORT_TIMEOUT, console().get()::status), this::checkReports);
             case 4 ->
                 check(
-                        remotely("ClusterClient.members/0", REPORT_TIMEOUT, console.get()::members),
+                        remotely("ClusterClient.members/0", REPORT_TIMEOUT, console().get()::members),
                         members -> members.forEach(this::checkMember));
             case 5 -> check(calls.make(process, "Raft.awaitLeader/0", REQUEST, raft::awaitLeader), this::checkMember);
             case 6 -> write(host, index -> readAt(random.nextInt(processes.hosts()), index));
@@ -152,11 +157,10 @@ final class Inspections<C, R extends @Nullable Object> {
     }
 
     private void verify(SimProcess process, Raft<?, ?, ?> raft) {
-        ClusterClient client = console.get();
-        Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
+        ClusterClient client = client();
+Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
         long acknowledged = ledger.acknowledgedIndex();
-        CompletableFuture<Verification> call = random.nextBoolean()
-                ? calls.make(process, "Raft.verify/1", timeout, () -> raft.verify(timeout))
+        CompletableFuture<Verification> call = client == null || random.nextBoolean() ? calls.make(process, "Raft.verify/1", timeout, () -> raft.verify(timeout))
                 : remotely("ClusterClient.verify/1", timeout, () -> client.verify(timeout));
         check(call, result -> {
             processes.note(
@@ -180,7 +184,7 @@ final class Inspections<C, R extends @Nullable Object> {
             return;
         }
         SimProcess process = processes.process(host);
-        ClusterClient client = console.get();
+        ClusterClient client = client();
         Member member = Member.voter(raft.id(), raft.raftAddress());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
@@ -193,18 +197,18 @@ final class Inspections<C, R extends @Nullable Object> {
         // The log index that a snapshot must reach even without a leader. It drops to 0 if the member's process ends,
         // because a restarted member may have forgotten its latest commit index.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
-        int way = random.nextInt(4);
+        int way = client == null ? 2 * random.nextInt(2) : random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {
             case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
-            case 1 -> remotely("ClusterClient.snapshot/1", SAVE_TIMEOUT, () -> client.snapshot(member));
+            case 1 -> remotely("ClusterClient.snapshot/1", SAVE_TIMEOUT, () -> Objects.requireNonNull(client).snapshot(member));
             case 2 ->
                 calls.block(process, "Raft.backup/1", SAVE_TIMEOUT, () -> {
                     raft.backup(out);
                     return Application.lastIndexIn(out.toByteArray());
                 });
             default ->
-                calls.block(console.process(), "ClusterClient.backup/1", SAVE_TIMEOUT, () -> {
-                    client.backup(out);
+                calls.block(console().process(), "ClusterClient.backup/1", SAVE_TIMEOUT, () -> {
+                    Objects.requireNonNull(client).backup(out);
                     return Application.lastIndexIn(out.toByteArray());
                 });
         };
@@ -290,8 +294,16 @@ final class Inspections<C, R extends @Nullable Object> {
                 member + " belongs to another cluster");
     }
 
-    private <T> CompletableFuture<T> remotely(String name, Duration timeout, Supplier<CompletableFuture<T>> call) {
-        return console.track(calls.make(console.process(), name, timeout, call));
+    private RemoteClient<ClusterClient> console() {
+return Objects.requireNonNull(console);
+}
+
+private @Nullable ClusterClient client() {
+return console == null ? null : console.get();
+}
+
+private <T> CompletableFuture<T> remotely(String name, Duration timeout, Supplier<CompletableFuture<T>> call) {
+        return console().track(calls.make(console().process(), name, timeout, call));
     }
 
     /**

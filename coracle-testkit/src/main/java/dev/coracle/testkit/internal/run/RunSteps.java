@@ -1,5 +1,8 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import java.util.stream.Stream;
 import dev.coracle.ClusterClient;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
@@ -35,12 +38,12 @@ final class RunSteps {
      */
     static final Duration STEP = Duration.ofMillis(200);
 
-    private final Cluster<?, ?> cluster;
+    private final Deployment<?, ?> cluster;
     private final Processes processes;
     private final Operator operator;
 
     /** Adds {@code count} hosts, and starts a member on each. */
-    RunSteps(Cluster<?, ?> cluster, int count, SplittableRandom random) {
+    RunSteps(Deployment<?, ?> cluster, int count, SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         for (int i = 0; i < count; i++) {
@@ -107,13 +110,21 @@ final class RunSteps {
     }
 
     void compareStates() {
+groups().forEach(this::compareStates);
+}
+
+private List<RaftGroup<?, ?>> groups() {
+return Stream.<RaftGroup<?, ?>>concat(Stream.of(cluster), cluster.hostedGroups().stream()).toList();
+}
+
+private void compareStates(RaftGroup<?, ?> group) {
         for (int host = 0; host < processes.hosts(); host++) {
-            var machine = cluster.machine(host);
-            if (cluster.member(host) != null && machine != null) {
+            var machine = group.machine(host);
+            if (group.member(host) != null && machine != null) {
                 machine.compareState();
             }
         }
-        Violation differing = cluster.machineChecker().violation();
+        Violation differing = group.machineChecker().violation();
         if (differing != null) {
             throw differing;
         }
@@ -133,14 +144,14 @@ final class RunSteps {
                 processes.network().trace(),
                 processes.time(),
                 processes.happened(),
-                cluster.elections(),
+                groups().stream().mapToInt(RaftGroup::elections).sum(),
                 faults,
                 operations,
                 done,
-                cluster.machineChecker().applied(),
-                cluster.machineChecker().restored(),
+                groups().stream().mapToLong(group -> group.machineChecker().applied()).sum(),
+groups().stream().mapToLong(group -> group.machineChecker().restored()).sum(),
                 processes.network().lost(),
-                cluster.diskMachines().map(DiskMachines::counts).orElse(SeedReport.Checkpoints.NONE));
+                groups().stream().flatMap(group -> group.diskMachines().stream()).map(DiskMachines::counts).reduce(SeedReport.Checkpoints.NONE, SeedReport.Checkpoints::plus));
     }
 
     static <I, O extends @Nullable Object> void requireLinearizable(Model<?, I, O> model, History<I, O> history) {

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.node.NodeView;
@@ -159,8 +160,7 @@ public final class StoreRun implements SeedRun {
                 operator,
                 faults,
                 plan,
-                new MemberClients(),
-                this::write,
+                List.of(new Target(cluster, new MemberClients(), this::write)),
                 new MemberFaults(cluster, operator, console),
                 others,
                 new Releases(processes::violated),
@@ -303,7 +303,7 @@ public final class StoreRun implements SeedRun {
      * Client processes keep running during the restore, even those that hold locks granted by the lost cluster.
      */
     private void loseCluster() {
-        int first = new FinalScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
+        int first = new MemberScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
             users.resume();
             storeProcesses.replaceConnected(operator.members());
             processes.run(Duration.ofMillis(400));

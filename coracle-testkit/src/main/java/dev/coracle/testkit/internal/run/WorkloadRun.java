@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.cluster.Gateway;
+import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.RaftClient;
@@ -35,16 +37,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the simulation for one seed, with {@link Clients} that use the state machine of a {@link Workload}. */
 public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
-    private static final Duration MAX_RUN_TIME = Duration.ofMinutes(10);
+    static final Duration MAX_RUN_TIME = Duration.ofMinutes(10);
     private static final int ACTIONS = 500;
     private static final int ACTIONS_ON_DISK = 150;
-    private static final int MAX_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
+    static final int MAX_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
 
     /**
      * Each run picks its clients' request timeout at random from this list. The shortest timeout expires while many
      * faults still last. The longest timeout outlasts any fault.
      */
-    private static final List<Duration> TIMEOUTS =
+    static final List<Duration> TIMEOUTS =
             List.of(Duration.ofMillis(300), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(4));
 
     private final long seed;
@@ -77,7 +79,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         int heartbeatTicks = 1 + random.nextInt(3);
         int catchUpEntries = random.nextInt(onDisk ? 10 : 50);
         Duration timeout = TIMEOUTS.get(random.nextInt(TIMEOUTS.size()));
-        Clients.Settings settings = new Clients.Settings(random.nextBoolean(), random.nextBoolean(), timeout);
+        Clients.Settings settings = new Clients.Settings(random.nextBoolean(), random.nextBoolean(), timeout, 1);
         int segmentBytes = 8_192 << random.nextInt(4);
         long pendingBytes = random.nextInt(4) == 0 ? 8_192 << random.nextInt(4) : 64 << 20;
         SplittableRandom applicationRandom = random.split();
@@ -113,7 +115,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         var remote = remoteClient(application, releases);
         RemoteClient<ClusterClient> console = steps.openConsole();
         clients =
-                new Clients<>(cluster, application, ledger, remote, workload, random.split(), actions, plan, settings);
+                new Clients<>(cluster, application, ledger, (host, limit, draws) -> new Gateway.Remote<>(cluster.calls(), remote, remote.get(), limit, draws), workload, random.split(), actions, plan, settings);
         inspections = new Inspections<>(cluster, application, ledger, console, random.split());
         OtherClusters others = new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
             remote.discardIfUnanswered();
@@ -124,10 +126,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                 faultRandom,
                 operator,
                 options.faults(),
-                plan,
-                clients,
-                inspections::write,
-                new MemberFaults(cluster, operator, console),
+                plan, List.of(new Target(cluster, clients, inspections::write)), new MemberFaults(cluster, operator, console),
                 others,
                 releases,
                 !settings.leases());
@@ -159,7 +158,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                 processes.runUntil(() -> cluster.leader() >= 0, Timing.RECOVERY_LIMIT),
                 "no first leader");
         clients.begin();
-        inspections.begin();
+        inspections.begin(1);
         nemesis.begin();
         RunSteps.require(
                 Invariant.EVERY_REQUEST_ENDS,
@@ -188,7 +187,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         }
         cluster.diskMachines().ifPresent(machines -> new FinalCheckpoints(cluster, machines, steps).run());
         steps.compareStates();
-        new FinalScenarios(cluster, operator, new SplittableRandom(~seed)).run();
+        new MemberScenarios(cluster, operator, new SplittableRandom(~seed)).run();
         while (!canBeReadEverywhere()) {
             RunSteps.require(
                     Invariant.RECOVERY,

@@ -261,8 +261,8 @@ final class Endpoint {
 
     private void deliver(long group, List<Message> messages) {
         GroupNetwork receiver = groups.get(group);
-        if (receiver != null) {
-            long own = receiver.identity().memberId();
+        if (receiver != null && (group != 0 || !network.isRootSilenced())) {
+long own = receiver.identity().memberId();
             receiver.offer(
                     messages.stream().filter(message -> message.to() == own).toList());
         }

@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.world;
 
+import java.util.HashMap;
+import java.util.Map;
 import dev.coracle.Caller;
 import dev.coracle.Heap;
 import dev.coracle.Network;
@@ -57,7 +59,9 @@ public final class SimProcess {
     private final World world;
     private final Consumer<SimProcess> afterTurn;
     private final Consumer<BooleanSupplier> passTime;
-    private @Nullable RaftNode node;
+private final Map<Long, SimulatedNetwork.Observer> observers = new HashMap<>();
+private @Nullable RaftNode node;
+private @Nullable HostObserver hostObserver;
     private Heap heap = Heap.UNKNOWN;
     private boolean ended;
     private long pausedUntilNanos;
@@ -137,6 +141,28 @@ public final class SimProcess {
     @Nullable
     public RaftNode node() {
         return node;
+    }
+
+
+    /** Lets this process run a host, whose replicas it reports to {@code observer}. */
+public void setHostObserver(HostObserver observer) {
+hostObserver = observer;
+}
+
+/** Gives an agent of a host's pools a thread, and returns what ends that thread. */
+Runnable startAgent(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
+AgentTurns turns = new AgentTurns(agent, clock, restNanos, onError);
+turns.lateNanos = THREAD_NANOS;
+return () -> turns.stopped = true;
+}
+
+/** Sets who sees what this process sends in a group, instead of the network's observer. */
+    public void observe(long group, SimulatedNetwork.Observer observer) {
+        observers.put(group, observer);
+    }
+
+    SimulatedNetwork.@Nullable Observer observer(long group) {
+        return observers.get(group);
     }
 
     public boolean hasEnded() {
@@ -328,7 +354,10 @@ public final class SimProcess {
         private long plan;
         private boolean stopped;
 
-        AgentTurns(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
+/** How much later than requested a timer fires. Otherwise an agent on a slow clock would wake again and again. */
+private long lateNanos;
+
+AgentTurns(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
             this.agent = agent;
             this.clock = clock;
             this.restNanos = restNanos;
@@ -387,7 +416,7 @@ public final class SimProcess {
             } finally {
                 applying = false;
             }
-            plan(done > 0 ? handOff() : Math.min(restNanos, agent.restNanos(clock.nanoTime())));
+            plan(done > 0 ? handOff() : Math.min(restNanos, agent.restNanos(clock.nanoTime())) + lateNanos);
         }
     }
 
@@ -413,7 +442,15 @@ public final class SimProcess {
         }
 
         @Override
-        public World.Worker worker(String name) {
+public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
+if (hostObserver == null) {
+return World.Threads.super.share(name, clock, onError);
+}
+return new SimulatedPools(SimProcess.this, clock, onError, hostObserver);
+}
+
+@Override
+public World.Worker worker(String name) {
             return new SimulatedWorker();
         }
 

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.world;
 
+import java.util.Objects;
 import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
@@ -48,10 +49,6 @@ public final class SimulatedNetwork {
         default void onSnapshot(Message.InstallSnapshot message, boolean failed) {}
     }
 
-    /** Finds the observer of a group's member in a process. A single member, like a host's root group, is group 0. */
-    public interface Observers {
-        Observer of(SimProcess process, long group);
-    }
 
     private static final long MIN_DELAY_NANOS = 30_000;
     private static final int REMEMBERED_FRAMES = 64;
@@ -90,10 +87,11 @@ public final class SimulatedNetwork {
     private final List<Link> used = new ArrayList<>();
 
     private final RemoteCalls calls;
-    private Observers observers = (process, group) -> new Observer() {};
+    private Observer observer = new Observer() {};
     private Conditions conditions = new Conditions();
     private long trace = 0xcbf29ce484222325L;
     private long lostFrames;
+private boolean rootSilenced;
 
     SimulatedNetwork(EventQueue events, SplittableRandom random) {
         this.events = events;
@@ -101,16 +99,13 @@ public final class SimulatedNetwork {
         calls = new RemoteCalls(events, new CallWires());
     }
 
-    public void setObserver(Observer observer) {
-        observers = (process, group) -> observer;
+    public void setObserver(Observer newObserver) {
+observer = newObserver;
     }
 
-    public void setObservers(Observers newObservers) {
-        observers = newObservers;
-    }
 
     Observer observer(SimProcess process, long group) {
-        return observers.of(process, group);
+        return Objects.requireNonNullElse(process.observer(group), observer);
     }
 
     public Conditions conditions() {
@@ -119,12 +114,13 @@ public final class SimulatedNetwork {
 
     /** Restores the normal conditions and the normal speed of every link. Links that are cut stay cut. */
     public void recover() {
-        conditions = new Conditions();
+resetConditions();
         forEachLink(link -> link.slowNanos = 0);
     }
 
     /** Ends the network-wide faults by restoring the default {@link Conditions}. Cut or slowed links stay that way. */
     public void resetConditions() {
+rootSilenced = false;
         conditions = new Conditions();
     }
 
@@ -148,6 +144,15 @@ public final class SimulatedNetwork {
     /** Adds a random delay of up to {@code nanos} to one direction of a link. A value of 0 removes the delay. */
     public void slowDown(String from, String to, long nanos) {
         link(from, to).slowNanos = nanos;
+    }
+
+    /** Makes all messages of the hosts' root group get lost, or arrive again. The other groups are not affected. */
+    public void setRootSilenced(boolean silenced) {
+        rootSilenced = silenced;
+    }
+
+    boolean isRootSilenced() {
+        return rootSilenced;
     }
 
     /** Resets all connections between two addresses. Frames in flight are lost, and open calls fail. */

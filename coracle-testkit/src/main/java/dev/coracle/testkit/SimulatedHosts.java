@@ -1,0 +1,138 @@
+package dev.coracle.testkit;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+/**
+ * {@link RaftHost}s that run the application's own {@link GroupType}s in simulated time, as {@link SimulatedCluster} runs single members.
+ * Hosts are numbered from 0. Time passes only in {@link #run}, {@link #runUntil}, and while the calling thread waits for an answer.
+ *
+ * <p>After each event, each group is checked like a {@code SimulatedCluster}, and an {@link AssertionError} is thrown if a check fails.
+ * Use an instance from one thread at a time.
+ */
+public final class SimulatedHosts implements AutoCloseable {
+    private final Processes processes;
+    private final HostCluster cluster;
+    private final int founders;
+
+    /**
+     * Creates the hosts that found a cluster. None runs yet.
+     *
+     * @param count their number, from 1 to 9
+     * @param settings changes the configuration of each host, but declares no groups; durations in it are simulated time
+     */
+    public SimulatedHosts(long seed, int count, Consumer<RaftHostBuilder> settings) {
+        if (count < 1 || count > 9) {
+            throw new IllegalArgumentException("count: " + count + " must be from 1 to 9");
+        }
+        founders = count;
+        processes = new Processes(seed);
+        cluster = new HostCluster(processes, (host, builder) -> settings.accept(builder));
+        for (int i = 0; i < count; i++) {
+            processes.addHost();
+        }
+    }
+
+    /** Makes the hosts that start from now on declare a group. The checks compare commands and results by the given codecs. */
+    public <C, R extends @Nullable Object> SimulatedHosts group(String name, GroupType<C, R, ?> type, Codec<C> commands, Codec<R> results) {
+        return declare(name, type, 0, commands, results);
+    }
+
+    /** Like {@link #group}, for a set of shards. */
+    public <C, R extends @Nullable Object> SimulatedHosts shards(String name, GroupType<C, R, ?> type, int count, Codec<C> commands, Codec<R> results) {
+        if (count < 1) {
+            throw new IllegalArgumentException("count: " + count + " must be greater than 0");
+        }
+        return declare(name, type, count, commands, results);
+    }
+
+    private <C, R extends @Nullable Object> SimulatedHosts declare(String name, GroupType<C, R, ?> type, int shards, Codec<C> commands, Codec<R> results) {
+        HostCluster.groupNames(name, shards).forEach(group -> cluster.newGroup(group, commands, results));
+        cluster.declare(name, shards, host -> type);
+        return this;
+    }
+
+    /** Adds a host that joins the others when it starts, and returns its number. */
+    public int addHost() {
+        return processes.addHost();
+    }
+
+    /** Begins to start a host, or to start it again. {@link #host} returns it once the start is complete. */
+    public void start(int host) {
+        if (host < founders) {
+            cluster.startFirst(host, founders);
+        } else {
+            cluster.startJoining(host, IntStream.range(0, host).boxed().toList(), 0);
+        }
+    }
+
+    /** Returns a host, or null if it does not run or has not finished starting. */
+    public @Nullable RaftHost host(int host) {
+        return cluster.host(host);
+    }
+
+    /** Returns the exception from a host's latest start, or null if that did not fail. */
+    public @Nullable Throwable startFailure(int host) {
+        return cluster.startFailure(host);
+    }
+
+    /** Returns the number of the host that leads a group or shard in the highest term, or -1 if none does. */
+    public int leader(String group) {
+        return cluster.group(group).leader();
+    }
+
+    /** Cuts a host's power. A random part of the writes that its disk has not synced is lost. */
+    public void crash(int host) {
+        processes.crash(host);
+    }
+
+    /** Kills a host's process. Unsynced writes survive. */
+    public void kill(int host) {
+        processes.kill(host);
+    }
+
+    /** Pauses all threads of a host for a time. */
+    public void pause(int host, Duration time) {
+        processes.pause(host, time);
+    }
+
+    /** Cuts all links between a host and the others, in both directions. */
+    public void isolate(int host) {
+        processes.isolate(host);
+    }
+
+    /** Repairs all links that were cut. */
+    public void mend() {
+        processes.mend();
+    }
+
+    /** Lets the given amount of simulated time pass. */
+    public void run(Duration time) {
+        processes.run(time);
+    }
+
+    /** Lets simulated time pass until a condition holds or {@code atMost} has passed. Returns whether the condition holds. */
+    public boolean runUntil(BooleanSupplier condition, Duration atMost) {
+        return processes.runUntil(condition, atMost);
+    }
+
+    /** Kills all processes and removes the temporary directories of state machines on disk. */
+    @Override
+    public void close() {
+        cluster.close();
+    }
+
+    /** Describes each host and each replica, one on a line. */
+    @Override
+    public String toString() {
+        return cluster.toString();
+    }
+}

@@ -1,0 +1,35 @@
+package dev.coracle.testkit.internal.check;
+
+import dev.coracle.World;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.ViolationSink;
+import java.util.HashMap;
+import java.util.Map;
+/** Checks that the catalogues of all hosts never use a number twice ({@link Invariant#NUMBERS_USED_ONCE}). */
+public final class CatalogueChecker {
+    private final ViolationSink violations;
+
+    /** What each number stands for. */
+    private final Map<String, String> meanings = new HashMap<>();
+
+    public CatalogueChecker(ViolationSink violations) {
+        this.violations = violations;
+    }
+
+    /** Checks the numbers of a replica that starts. */
+    public void onStart(World.Replica replica) {
+        String member = "member " + replica.memberId() + " of " + replica.group();
+        require("the name " + replica.group(), "group " + replica.groupId());
+        require("the group id " + replica.groupId(), replica.group());
+        require("the cluster id " + replica.clusterId(), replica.group());
+        require(member, "key " + replica.key());
+        require("the key " + replica.key() + " on host " + (int) replica.memberId(), member);
+    }
+
+    private void require(String number, String meaning) {
+        String first = meanings.putIfAbsent(number, meaning);
+        if (first != null && !first.equals(meaning)) {
+            violations.report(Invariant.NUMBERS_USED_ONCE, number + " stands for " + first + " and for " + meaning);
+        }
+    }
+}

@@ -1,0 +1,265 @@
+package dev.coracle.testkit.internal.cluster;
+
+import dev.coracle.World;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.internal.world.HostObserver;
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.check.CatalogueChecker;
+import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.SharedLogReader;
+import dev.coracle.testkit.internal.check.SkipSettings;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+/** Runs one {@link RaftHost} in each process. As a {@link RaftGroup} it is their root group; each other group has a {@link HostedGroup}. */
+public final class HostCluster extends Deployment<byte[], byte[]> {
+    /** Matches the path of a file of any replica but the root group's. */
+private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})");
+
+/**
+     * One group, or a set of shards.
+     *
+     * @param shards their number, or 0 for one group
+     * @param types gives the type for the process that starts on a host
+     */
+    private record Declared(String name, int shards, Function<Host, GroupType<?, ?, ?>> types) {}
+
+    private final BiConsumer<Host, RaftHostBuilder> settings;
+    private final List<Declared> declared = new ArrayList<>();
+    private final List<HostedGroup<?, ?>> groups = new ArrayList<>();
+    private final Map<String, HostedGroup<?, ?>> byName = new HashMap<>();
+    private final Map<Integer, RaftHostProcess> running = new HashMap<>();
+    private final CatalogueChecker catalogueChecker;
+
+    /** Creates a cluster in which no host runs yet. {@code settings} adjusts each host's builder before each start. */
+    public HostCluster(Processes processes, BiConsumer<Host, RaftHostBuilder> settings) {
+        super(processes, Codec.bytes(), Codec.bytes());
+        this.settings = settings;
+        this.catalogueChecker = new CatalogueChecker(processes::violated);
+        processes.setStepCheck(this::machineViolation);
+    }
+
+    /** Returns the checkers for a group or shard that is about to be declared. */
+    public <C, R extends @Nullable Object> HostedGroup<C, R> newGroup(String name, Codec<C> commands, Codec<R> results) {
+        HostedGroup<C, R> group = new HostedGroup<>(processes, calls(), name, running::get, commands, results);
+        byName.put(name, group);
+        return group;
+    }
+
+    /** Makes the hosts that start from now on declare a group, or a set of shards. Each needs its {@link #newGroup}. */
+    public void declare(String name, int shards, Function<Host, GroupType<?, ?, ?>> types) {
+        declared.add(new Declared(name, shards, types));
+        groupNames(name, shards).forEach(each -> groups.add(group(each)));
+    }
+
+    /** Returns the names of the groups of a declaration. */
+    public static List<String> groupNames(String name, int shards) {
+        return shards == 0 ? List.of(name) : IntStream.range(0, shards).mapToObj(index -> name + "/" + index).toList();
+    }
+
+    public HostedGroup<?, ?> group(String name) {
+        HostedGroup<?, ?> group = byName.get(name);
+        if (group == null) {
+            throw new IllegalArgumentException("group: \"" + name + "\" is none of " + new TreeSet<>(byName.keySet()));
+        }
+        return group;
+    }
+
+    @Override
+    public List<HostedGroup<?, ?>> hostedGroups() {
+        return groups;
+    }
+
+    /** Returns the process on a host, or null if none runs. */
+    public @Nullable RaftHostProcess process(int host) {
+        return running.get(host);
+    }
+
+    /** Returns the {@code RaftHost} on a host, or null if none runs or it has not finished starting. */
+    public @Nullable RaftHost host(int host) {
+        RaftHostProcess process = running.get(host);
+        return process == null ? null : process.host();
+    }
+
+    @Override
+    public void startFirst(int host, int count) {
+        List<Member> first = firstMembers(count);
+        start(host, builder -> builder.members(first));
+    }
+
+    @Override
+    public void startJoining(int host, List<Integer> others, long replaces) {
+        start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder.join(addresses(others)).replaces(replaces));
+    }
+
+    private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
+        Host machine = processes.host(number);
+        RaftHostProcess process = new RaftHostProcess(boot(number));
+        running.put(number, process);
+        process.process().atEnd(() -> running.remove(number));
+        process.process().observe(0, traffic());
+process.process().setHostObserver(new Replicas(number, process));
+        RaftHostBuilder builder = RaftHost.builder()
+                .raftAddress(machine.address())
+                .dataDirectory(MemberFiles.DIRECTORY)
+                .segmentBytes(SEGMENT_BYTES)
+                .tickInterval(Timing.TICK)
+                .requestTimeout(Timing.REQUEST_TIMEOUT);
+        settings.accept(machine, builder);
+        for (Declared each : declared) {
+            GroupType<?, ?, ?> type = each.types.apply(machine);
+            groupNames(each.name, each.shards).forEach(name -> process.declare(name, type));
+            var unused = each.shards == 0 ? builder.group(each.name, type) : builder.shards(each.name, type, each.shards);
+        }
+        groups.forEach(group -> group.skips().configureHost(machine, builder::skipEntry));
+        launch(number, () -> {
+            RaftHost started = mode.apply(builder).start(process.process().world());
+            process.setHost(started);
+            onStarted(number, started.id(), started.stopped());
+        });
+    }
+
+
+    @Override
+    
+    void afterTurn(int host, SimProcess turned) {
+        super.afterTurn(host, turned);
+        
+        for (HostedGroup<?, ?> group : groups) {
+            group.afterTurn(host, turned);
+        }
+    }
+
+    private @Nullable Violation machineViolation() {
+        for (HostedGroup<?, ?> group : groups) {
+            Violation found = group.machineChecker().violation();
+            if (found != null) {
+                return new Violation(found.invariant(), group.name() + ": " + found.getMessage(), found);
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public void close(int host) {
+        RaftHost started = host(host);
+        if (started != null) {
+            closeBy(host, "RaftHost.close/0", started::close);
+        }
+    }
+
+    @Override
+    public CompletableFuture<?> leave(int host) {
+        return call(host, "RaftHost.leave/0", Objects.requireNonNull(host(host))::leave);
+    }
+
+    @Override
+    public @Nullable CompletableFuture<?> remove(int asked, long id) {
+        RaftHost started = host(asked);
+        return started == null ? null : call(asked, "RaftHost.remove/1", () -> started.remove(id));
+    }
+
+    @Override
+    public void setDamaged(int host, boolean damaged) {
+        super.setDamaged(host, damaged);
+        groups.forEach(group -> group.setDamaged(host, damaged));
+    }
+
+    @Override
+    boolean checkStop(int host, StopReason reason) {
+        if (reason.cause() instanceof SkipSettings.BadCommandException || REPLICA_FILE.matcher(reason.text()).find()) {
+            processes.violated(Invariant.REPLICAS_FAIL_ALONE, "host " + host + " stops: " + reason.text(), reason.cause());
+        }
+        return super.checkStop(host, reason);
+    }
+
+    @Override
+    public @Nullable Raft<byte[], byte[], StateMachine<byte[], byte[]>> member(int host) {
+        return null;
+    }
+
+    @Override
+public @Nullable RaftNode node(int host) {
+RaftHostProcess process = running.get(host);
+return process == null ? null : process.root();
+}
+
+@Override
+public long runningId(int host) {
+        RaftHost started = host(host);
+        return started == null ? 0 : started.id();
+    }
+
+    @Override
+    public List<Member> members(int host) {
+        RaftHost started = host(host);
+        return started == null ? List.of() : started.members();
+    }
+
+    @Override
+    public Path logDirectory() {
+        return MemberFiles.JOURNAL;
+    }
+
+    @Override
+    public Path directory(int host) {
+        return MemberFiles.replica(0);
+    }
+
+    @Override
+    DurableLog openLog(int host, DurableLog.Listener listener) {
+        return SharedLogReader.open(processes.host(host).disk(), 0, listener);
+    }
+
+    @Override
+    String title() {
+        return "the root group ";
+    }
+
+    private final class Replicas implements HostObserver {
+        private final int host;
+        private final RaftHostProcess process;
+
+        Replicas(int host, RaftHostProcess process) {
+            this.host = host;
+            this.process = process;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // The group's type has made the machine.
+        public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(World.Replica replica, StateMachine<C, R> machine) {
+            catalogueChecker.onStart(replica);
+            return ((HostedGroup<C, R>) group(replica.group())).onStart(host, replica, machine);
+        }
+
+        @Override
+        public void onNode(String group, RaftNode node) {
+            process.onNode(group, node);
+        }
+    }
+}

@@ -1,0 +1,190 @@
+package dev.coracle.testkit.internal.cluster;
+
+import dev.coracle.World;
+import java.util.function.IntFunction;
+import dev.coracle.Codec;
+import dev.coracle.GroupStatus;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.StateMachine;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.raft.ConfState;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.check.CallTracker;
+import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.SharedLogReader;
+import dev.coracle.testkit.internal.world.Processes;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+/** One group of a {@link HostCluster}.  */
+public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<C, R> {
+
+    private final String name;
+    private final IntFunction<@Nullable RaftHostProcess> running;
+    
+/** The replica that has started last on each host. */
+private final Map<Integer, World.Replica> replicas = new HashMap<>();
+
+    /** The replica on each host whose stop is being watched. */
+    private final Map<Integer, Raft<?, ?, ?>> watched = new HashMap<>();
+
+    /** The processes in which this group's replica has stopped at a command that it must be told to skip. */
+    private final Set<RaftHostProcess> needSkip = new HashSet<>();
+
+    HostedGroup(
+            Processes processes,
+            CallTracker calls,
+            String name,
+            IntFunction<@Nullable RaftHostProcess> running,
+            Codec<C> commands,
+            Codec<R> results) {
+        super(processes, calls, (invariant, text) -> processes.violated(invariant, name + ": " + text), commands, results);
+        this.name = name;
+        this.running = running;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    @Override
+    String title() {
+        return name + " ";
+    }
+
+    /** Called when a replica starts, with its new state machine. Returns the wrapper that the replica is to run. */
+    StateMachine<C, R> onStart(int host, World.Replica replica, StateMachine<C, R> machine) {
+        replicas.put(host, replica);
+        if (!replica.firstMembers().isEmpty()) {
+            raftChecker().onFirstVoters(new TreeSet<>(replica.firstMembers()));
+        }
+        processes.process(host).observe(replica.groupId(), traffic());
+        return observe(host, machine);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The group's type has these commands and results.
+    public @Nullable Raft<C, R, StateMachine<C, R>> member(int host) {
+        RaftHostProcess process = running.apply(host);
+        return process == null ? null : (Raft<C, R, StateMachine<C, R>>) process.replica(name);
+    }
+
+    @Override
+    public @Nullable RaftNode node(int host) {
+        RaftHostProcess process = running.apply(host);
+        return process == null ? null : process.node(name);
+    }
+
+    @Override
+    public Path directory(int host) {
+        World.Replica replica = replicas.get(host);
+return MemberFiles.replica(replica == null ? -1 : replica.key());
+    }
+
+    @Override
+    DurableLog openLog(int host, DurableLog.Listener listener) {
+        long key = Objects.requireNonNull(replicas.get(host)).key();
+        return SharedLogReader.open(processes.host(host).disk(), key, listener);
+    }
+
+    /** Turns off the checks that a replica would fail whose host runs on an outdated copy of its directory. */
+    void onCopy(long hostId) {
+        replicas.values().stream()
+                .filter(replica -> (replica.memberId() & 0xffff_ffffL) == hostId)
+                .forEach(replica -> raftChecker().onCopy(replica.memberId()));
+    }
+
+    /** Arranges to check why the replica on a host stops. */
+    @Override
+void onChanged(int host) {
+        Raft<?, ?, ?> raft = member(host);
+        RaftHostProcess process = running.apply(host);
+        if (raft != null && !raft.equals(watched.put(host, raft))) {
+            var unused = raft.stopped().thenAccept(reason -> {
+                processes.note("host " + host + ": " + name + " stops: " + reason.kind() + ", " + reason.text());
+                if (checkStop(host, reason)) {
+                    needSkip.add(process);
+                }
+            });
+        }
+    }
+
+    /** Returns why the replica on a running host has stopped, or empty if it has not. */
+    public Optional<String> problem(int host) {
+        RaftHostProcess process = running.apply(host);
+        RaftHost started = process == null ? null : process.host();
+        return Optional.ofNullable(started)
+                .flatMap(each -> each.status(name))
+                .filter(status -> status.state() == GroupStatus.State.STOPPED)
+                .map(status -> status.problem().orElse(""));
+    }
+
+    /** Tells whether the replica on a host has stopped because of files that a fault has damaged. */
+    boolean refusesDamage(int host) {
+        return isDamaged(host) && problem(host).filter(text -> text.contains(directory(host).toString())).isPresent();
+    }
+
+    @Override
+    public void revive(int host) {
+        RaftHostProcess process = running.apply(host);
+        Optional<String> problem = problem(host);
+        if (process == null || problem.isEmpty()) {
+            return;
+        }
+        if (!process.declares(name) || needSkip.remove(process) || skips().onProblem(processes.host(host), problem.get())) {
+            // Declarations and skipped entries are settings of the host.
+            processes.kill(host);
+            return;
+        }
+        if (!isDamaged(host) && Deployment.saysDamaged(problem.get())) {
+            processes.violated(Invariant.SOUND_DISK_ACCEPTED, "host " + host + " refuses " + name + ": " + problem.get());
+        }
+        RaftHost started = Objects.requireNonNull(process.host());
+        var unused = calls().make(process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
+    }
+
+    /** Tells whether exactly the given hosts vote, and their replicas have applied all that is committed. */
+    public boolean isCaughtUpOn(List<Integer> hosts) {
+        int leader = leader();
+        if (leader < 0) {
+            return false;
+        }
+        NodeView leading = Objects.requireNonNull(node(leader)).view();
+        ConfState members = leading.configuration();
+        for (int host : hosts) {
+            RaftNode node = member(host) == null ? null : node(host);
+            if (node == null
+                    || !members.voters().contains(node.id())
+                    || node.view().applied() < leading.commit()
+                    || !node.view().configuration().equals(members)) {
+                return false;
+            }
+        }
+        return members.voters().size() == hosts.size() && members.learners().isEmpty() && !members.isJoint();
+    }
+
+    /** Describes the replica on each host, one line for each. */
+    @Override
+    public String toString() {
+        StringBuilder text = new StringBuilder();
+        for (int host = 0; host < processes.hosts(); host++) {
+            RaftNode node = node(host);
+            if (processes.isUp(host)) {
+                text.append("\n  " + name + " on " + host + ": " + (node == null ? "no node" : "node " + node.id() + " " + node.view()))
+                        .append(problem(host).map(problem -> "; stopped: " + problem).orElse(""));
+            }
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,131 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.Raft;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.fault.NetworkFaults;
+import dev.coracle.testkit.internal.world.Processes;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+/** The faults that are aimed at one group. For a host's root group, the clients are those of another group. */
+final class GroupFaults {
+    /** The faults that need hosts. */
+    static final Set<Fault> OF_HOSTS = EnumSet.range(Fault.CLOSE_REPLICA, Fault.NEW_GROUPS);
+
+    private static final int MAX_CROWDS = 3;
+
+    private final RaftGroup<?, ?> group;
+    private final Processes processes;
+    private final ExtraClients clients;
+    private final Operator operator;
+    private final MemberFaults members;
+    private final DataLossFaults dataLoss;
+    private final FaultTimer timer;
+    private final LeaderFaults leaders;
+    private final AvailabilityCheck availability;
+    private final @Nullable CheckpointFaults checkpoints;
+
+    GroupFaults(
+            RaftGroup<?, ?> group,
+            Target served,
+            Operator operator,
+            MemberFaults members,
+            NetworkFaults network,
+            DataLossFaults dataLoss,
+            FaultTimer timer) {
+        this.group = group;
+        this.processes = group.processes();
+        this.clients = served.clients();
+        this.operator = operator;
+        this.members = members;
+        this.dataLoss = dataLoss;
+        this.timer = timer;
+        this.leaders = new LeaderFaults(group, operator, members, network, clients, timer);
+        this.availability = new AvailabilityCheck(served.group(), operator, timer, served.writer());
+        this.checkpoints = group.diskMachines()
+                .map(machines -> new CheckpointFaults(group, machines, operator, dataLoss, clients, timer))
+                .orElse(null);
+    }
+
+    RaftGroup<?, ?> group() {
+        return group;
+    }
+
+    ExtraClients clients() {
+        return clients;
+    }
+
+    LeaderFaults leaders() {
+        return leaders;
+    }
+
+    AvailabilityCheck availability() {
+        return availability;
+    }
+
+    @Nullable
+    CheckpointFaults checkpoints() {
+        return checkpoints;
+    }
+
+    /** Injects a fault, which has happened {@code before} times in this run. Returns false if it was skipped. */
+    boolean inject(Fault fault, int host, int before, SplittableRandom random) {
+        int leader = group.leader();
+        boolean mayProbe = leader >= 0 && before < LeaderFaults.MAX_PROBES;
+        return switch (fault) {
+            case CRASH_LOOP -> processes.ifUp(host, () -> leaders.crashLoop(host, 1 + random.nextInt(5), random));
+            case PAUSE -> processes.ifUp(host, () -> leaders.freeze(host, random));
+            case LEAVE_BEHIND ->
+                leader >= 0 && before < MAX_CROWDS && processes.ifUp(leader, () -> leaders.leaveBehind(leader, random));
+            case OVERLOAD ->
+                before < MAX_CROWDS && processes.ifUp(host, () -> clients.ask(host, 10 + random.nextInt(20), random));
+            case TRANSFER -> members.transfer(group, host, random);
+            case TRANSFER_UNHEARD -> mayProbe && processes.ifUp(leader, () -> leaders.transferAndDeafen(leader, random));
+            case REFUSALS -> mayProbe && processes.ifUp(leader, () -> leaders.refuseConnections(leader, random));
+            case STEP_DOWN -> {
+                RaftNode node = group.node(host);
+                yield node != null && group.onMember(host, "Raft.stepDown/1", raft -> raft.stepDown(node.view().term()));
+            }
+            case FORGET_LEADER -> members.forgetLeader(group, host);
+            case CAMPAIGN -> members.campaign(group, host);
+            case SNAPSHOT -> group.onMember(host, "Raft.snapshot/0", Raft::snapshot);
+            case ROTTEN_SNAPSHOT -> dataLoss.rotSnapshot(group, host, random);
+            case ROTTEN_GROUP_FILE -> {
+                boolean damaged = dataLoss.damageEntries(group, host, random);
+                if (damaged && random.nextBoolean()) {
+                    processes.kill(host);
+                }
+                yield damaged;
+            }
+            case CLOSE_REPLICA -> closeReplica(host);
+            case SILENT_ROOT -> {
+                // A host learns only from the root group where a new replica belongs, so none may be under way.
+                boolean begins = operator.isHealthy();
+                if (begins) {
+                    availability.check(host, random);
+                    processes.network().setRootSilenced(true);
+                    timer.repairLater(random, () -> processes.network().setRootSilenced(false));
+                }
+                yield begins;
+            }
+            default -> checkpoints != null && checkpoints.inject(fault, host, random);
+        };
+    }
+
+    private boolean closeReplica(int host) {
+        Raft<?, ?, ?> raft = group.member(host);
+        if (raft != null) {
+            var unused = group.calls().block(processes.process(host), "Raft.close/0", Timing.RECOVERY_LIMIT, () -> {
+                raft.close();
+                return true;
+            });
+        }
+        return raft != null;
+    }
+}

@@ -1,0 +1,236 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.Workload;
+import dev.coracle.testkit.history.History;
+import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.application.Releases;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.nemesis.MemberFaults;
+import dev.coracle.testkit.internal.nemesis.Nemesis;
+import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.IntSummaryStatistics;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+/** Runs one seed with hosts. Each group and each shard has its own {@link Workload}, clients and checkers. */
+public final class HostRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
+    /** The number of client actions, which the groups share. */
+    private static final int ACTIONS = 300;
+
+    /** The operations of the n-th group are numbered from n times its number of actions. */
+    private final int actionsPerGroup;
+
+    private final long seed;
+    private final Supplier<? extends Workload<C, R, S>> workloads;
+    private final Plan plan;
+    private final SplittableRandom random;
+    private final Processes processes;
+    private final HostCluster cluster;
+    private final GroupLoad.Shared shared;
+    private final int snapshotEntries;
+    private final int catchUpEntries;
+    private final List<GroupLoad<C, R, S>> loads = new ArrayList<>();
+    private final RunSteps steps;
+    private final Operator operator;
+    private final Nemesis nemesis;
+    private final HostInspections inspections;
+    private final Set<String> callsDuringFaults = new TreeSet<>();
+    private final int firstGroups;
+
+    /** Sets up the run. If {@code mayUseDisk} is true, some seeds keep one group's state on the simulated disks. */
+    public HostRun(Supplier<? extends Workload<C, R, S>> workloads, long seed, Options options, boolean mayUseDisk) {
+        this.seed = seed;
+        this.workloads = workloads;
+        plan = options.plan();
+        random = new SplittableRandom(seed);
+        int count = options.hosts() > 0 ? options.hosts() : random.nextInt(4) == 0 ? 5 : 3;
+        int shards = random.nextInt(20) == 0 ? 8 + random.nextInt(12) : 1 + random.nextInt(3);
+        firstGroups = 1 + shards;
+        actionsPerGroup = ACTIONS / firstGroups;
+        snapshotEntries = 10 + random.nextInt(60);
+        catchUpEntries = random.nextInt(30);
+        int heartbeatTicks = 1 + random.nextInt(3);
+        int segmentBytes = 8_192 << random.nextInt(3);
+        Duration timeout = WorkloadRun.TIMEOUTS.get(random.nextInt(WorkloadRun.TIMEOUTS.size()));
+        Clients.Settings settings = new Clients.Settings(random.nextBoolean(), random.nextBoolean(), timeout, firstGroups);
+        processes = new Processes(random.nextLong());
+        if (options.diary() != null) {
+            processes.setDiary(options.diary());
+        }
+        Releases releases = new Releases(processes::violated);
+        cluster = new HostCluster(processes, (host, builder) -> builder.heartbeatTicks(heartbeatTicks)
+                .segmentBytes(segmentBytes)
+                .applicationVersion(releases.install(host)));
+        HostGateways gateways = new HostGateways(cluster);
+        shared = new GroupLoad.Shared(cluster, releases, gateways, settings, actionsPerGroup);
+        declare("orders", 0, random.nextInt(3) == 0 && mayUseDisk);
+        declare("carts", shards, false);
+        steps = new RunSteps(cluster, count, random);
+        operator = steps.operator();
+        RemoteClient<ClusterClient> console = steps.openConsole();
+        inspections = new HostInspections(cluster, random.split());
+        nemesis = new Nemesis(
+                cluster,
+                random.split(),
+                operator,
+                options.faults(),
+                plan,
+                loads.stream().map(GroupLoad::target).toList(),
+                new MemberFaults(cluster, operator, console),
+                new OtherClusters(cluster, ClusterKind.APPLICATION, console::discardIfUnanswered),
+                releases,
+                !settings.leases());
+        nemesis.setDeclareGroups(this::declareLater);
+    }
+
+    private void declare(String name, int shards, boolean onDisk) {
+        Map<String, GroupLoad<C, R, S>> declared = new LinkedHashMap<>();
+        Map<String, Application<C, R, S>> applications = new LinkedHashMap<>();
+        for (String group : HostCluster.groupNames(name, shards)) {
+            Plan own = plan.fromOperation(loads.size() * actionsPerGroup);
+            GroupLoad<C, R, S> load = new GroupLoad<>(shared, group, onDisk, workloads.get(), own, random.split());
+            loads.add(load);
+            declared.put(group, load);
+            applications.put(group, load.application());
+        }
+        shared.gateways().onShards(name, shards);
+        cluster.declare(name, shards, host -> Application.type(
+                        name, host, applications, group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
+                .snapshotEntries(snapshotEntries)
+                .catchUpEntries(catchUpEntries)
+                .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES));
+    }
+
+    private boolean declareLater() {
+        if (loads.size() > firstGroups) {
+            return false;
+        }
+        declare("later", random.nextInt(3), false);
+        for (GroupLoad<C, R, S> load : loads.subList(firstGroups, loads.size())) {
+            nemesis.add(load.target());
+            load.begin();
+        }
+        return true;
+    }
+
+    @Override
+    public SeedReport run() {
+        runFaults();
+        long untilNanos = processes.time().plus(Timing.RECOVERY_LIMIT).toNanos();
+        steps.recover(untilNanos);
+        while (!canBeReadEverywhere()) {
+            processes.run(RunSteps.STEP);
+            steps.recover(untilNanos);
+        }
+        steps.awaitCalls(untilNanos + Timing.RECOVERY_LIMIT.toNanos());
+        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+            group.diskMachines().ifPresent(machines -> new FinalCheckpoints(group, machines, steps).run());
+        }
+        requireLeadersSpread();
+        steps.compareStates();
+        new HostScenarios(cluster, operator, new SplittableRandom(~seed)).run();
+        while (!canBeReadEverywhere()) {
+            RunSteps.require(
+                    Invariant.RECOVERY,
+                    processes.time().compareTo(WorkloadRun.MAX_RUN_TIME) < 0,
+                    "the last queries are not answered: " + cluster);
+            processes.run(RunSteps.STEP);
+        }
+        loads.forEach(GroupLoad::requireLinearizable);
+        return steps.report(seed, nemesis.done(), loads.stream().<History<?, ?>>map(load -> load.clients().history()).toList());
+    }
+
+    private void runFaults() {
+        if (!processes.runUntil(() -> loads.stream().allMatch(load -> load.group().leader() >= 0), Timing.RECOVERY_LIMIT)) {
+            throw new Violation(Invariant.RECOVERY, "a group has no first leader: " + cluster, null);
+        }
+        loads.forEach(GroupLoad::begin);
+        inspections.begin();
+        nemesis.begin();
+        // Later groups may not be created while faults go on, so the run does not wait for their clients.
+        List<GroupLoad<C, R, S>> first = List.copyOf(loads);
+        if (!processes.runUntil(() -> !nemesis.isInTrial() && areDone(first), WorkloadRun.MAX_RUN_TIME)) {
+            throw new Violation(Invariant.EVERY_REQUEST_ENDS, "the clients are not done: " + cluster, null);
+        }
+        callsDuringFaults.addAll(cluster.calls().made());
+        loads.forEach(GroupLoad::end);
+        inspections.end();
+        nemesis.endFaults();
+    }
+
+    private boolean areDone(List<GroupLoad<C, R, S>> groups) {
+        for (GroupLoad<C, R, S> load : groups) {
+            if (!load.clients().areDone()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean canBeReadEverywhere() {
+        List<Integer> voters = operator.voters();
+        return !voters.isEmpty() && voters.stream().allMatch(host -> host >= 0 && loads.stream().allMatch(load -> load.clients().askLastQueries(host)));
+    }
+
+    /** Asks each host to balance its leaders until the hosts lead equally many groups. */
+    private void requireLeadersSpread() {
+        long untilNanos = processes.time().plus(Timing.RECOVERY_LIMIT).toNanos();
+        while (true) {
+            steps.recover(untilNanos + Timing.RECOVERY_LIMIT.toNanos());
+            IntSummaryStatistics led = operator.voters().stream()
+                    .mapToInt(host -> (int) loads.stream().filter(load -> load.group().leader() == host).count())
+                    .summaryStatistics();
+            if (led.getMax() - led.getMin() <= 1) {
+                return;
+            }
+            if (processes.time().toNanos() >= untilNanos) {
+                throw new Violation(Invariant.LEADERS_SPREAD, "the hosts lead " + led.getMin() + " to " + led.getMax() + " groups: " + cluster, null);
+            }
+            for (int host : operator.voters()) {
+                var unused = cluster.call(host, "RaftHost.balanceLeaders/0", Objects.requireNonNull(cluster.host(host))::balanceLeaders);
+            }
+            processes.run(RunSteps.STEP);
+        }
+    }
+
+    @Override
+    public BitSet injectedNumbers() {
+        return nemesis.injectedNumbers();
+    }
+
+    @Override
+    public int operations() {
+        return loads.size() * actionsPerGroup;
+    }
+
+    @Override
+    public Set<String> callsDuringFaults() {
+        return callsDuringFaults;
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+}

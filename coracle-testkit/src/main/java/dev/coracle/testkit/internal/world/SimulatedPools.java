@@ -1,0 +1,123 @@
+package dev.coracle.testkit.internal.world;
+
+import dev.coracle.Heap;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.node.Clock;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import dev.coracle.node.host.HostAgents;
+
+/**
+ * A host's pools. The round of all event loops and the one sync of all writers are the product's {@link HostAgents}, each on one
+ * simulated thread. Every other agent has a simulated thread of its own, as if the pools that grow always had one to spare.
+ */
+final class SimulatedPools implements World.Pools {
+    private static final long HOUSEKEEPING_NANOS = 1_000_000_000;
+
+    /** So long that a missed wake-up shows as a hanging cluster. */
+    private static final long NO_IDLE_TURNS = Duration.ofDays(1).toNanos();
+
+    private final SimProcess process;
+    private final Clock clock;
+    private final Consumer<Throwable> onError;
+    private final HostObserver observer;
+    private @Nullable HostAgents shared;
+    private List<Runnable> threads = List.of();
+
+    SimulatedPools(SimProcess process, Clock clock, Consumer<Throwable> onError, HostObserver observer) {
+        this.process = process;
+        this.clock = clock;
+        this.onError = onError;
+        this.observer = observer;
+    }
+
+    @Override
+    public void start(LogStore log,  Runnable flush) {
+        HostAgents agents = new HostAgents(log,  flush, clock, onError);
+        shared = agents;
+        threads = List.of(
+                process.startAgent(agents.loops(), clock, NO_IDLE_TURNS, onError),
+                process.startAgent(agents.storage(), clock, NO_IDLE_TURNS, onError),
+                process.startAgent(log.housekeeping(), clock, HOUSEKEEPING_NANOS, onError));
+    }
+
+    @Override
+    public World.Threads forGroup(String group, boolean reserved) {
+        return new GroupThreads(group, process.world().threads());
+    }
+
+    @Override
+    public <C, R extends @Nullable Object> StateMachine<C, R> observe(World.Replica replica, StateMachine<C, R> machine) {
+        return observer.onMachine(replica, machine);
+    }
+
+    @Override
+    public void close() {
+        threads.forEach(Runnable::run);
+    }
+
+    private final class GroupThreads implements World.Threads {
+        private final String group;
+        private final World.Threads common;
+
+        GroupThreads(String group, World.Threads common) {
+            this.group = group;
+            this.common = common;
+        }
+
+        @Override
+        public AutoCloseable run(RaftNode node, NodeConfig config, Clock nodeClock, Consumer<Throwable> onNodeError) {
+            HostAgents.Node added = Objects.requireNonNull(shared).add(node, config, onNodeError);
+            observer.onNode(group, node);
+            List<Runnable> own = Stream.of(added.applier(), added.snapshotWriter(), added.entryReader())
+                    .map(agent -> process.startAgent(agent, nodeClock, NO_IDLE_TURNS, onNodeError))
+                    .toList();
+            return () -> {
+                node.close();
+                own.forEach(Runnable::run);
+                added.close();
+            };
+        }
+
+        @Override
+        public World.Worker worker(String name) {
+            return common.worker(name);
+        }
+
+        @Override
+        public void runToEnd(String name, Runnable task) {
+            // Such a task may wait for others, as the stop of a host waits for its replicas.
+            process.start(task);
+        }
+
+        @Override
+        public Executor dependents() {
+            return common.dependents();
+        }
+
+        @Override
+        public void await(CompletableFuture<?> future) throws InterruptedException {
+            common.await(future);
+        }
+
+        @Override
+        public void beforeWait(CompletableFuture<?> future) {
+            common.beforeWait(future);
+        }
+
+        @Override
+        public Heap heap() {
+            return common.heap();
+        }
+    }
+}
