@@ -52,8 +52,10 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates members with --founders, which start in any order and lose disks.")
     private boolean pods;
 
-@Option(names = "--hosts", description = "Simulates hosts, each with several groups and shards on one log and one port.")
-private boolean hosts;
+    @Option(
+            names = "--hosts",
+            description = "Simulates hosts, each with several groups and shards on one log and one port.")
+    private boolean hosts;
 
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
@@ -113,7 +115,7 @@ private boolean hosts;
         require(!store || !disk, "--disk: must not be given with --store, whose state is on the heap");
         require(!pods || !(store || disk), "--pods: must not be given with --store or --disk");
         require(!hosts || !(store || disk || pods), "--hosts: must not be given with --store, --disk or --pods");
-Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
+        Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
@@ -144,9 +146,9 @@ Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
             return Simulation.ofSharedStructures();
         }
         if (hosts) {
-return Simulation.ofHosts();
-}
-if (pods) {
+            return Simulation.ofHosts();
+        }
+        if (pods) {
             return Simulation.ofPods();
         }
         return disk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters();
@@ -213,7 +215,7 @@ if (pods) {
                 + (disk ? " --disk" : "")
                 + (pods ? " --pods" : "")
                 + (hosts ? " --hosts" : "")
-+ (nodes == 0 ? "" : " --nodes " + nodes);
+                + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options
                 : options + " --faults "

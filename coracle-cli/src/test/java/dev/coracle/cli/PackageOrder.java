@@ -123,7 +123,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
     static PackageOrder ofTestkit(String root) {
         return new PackageOrder(
                 root + ".testkit",
-                List.of("Simulation", "SimulatedCluster", "SimulatedStore"),
+                List.of("Simulation", "SimulatedCluster", "SimulatedHosts", "SimulatedStore"),
                 List.of("base", "world", "fault", "check", "application", "store", "cluster", "nemesis", "run"));
     }
 

@@ -11,6 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+
 /**
  * {@link RaftHost}s that run the application's own {@link GroupType}s in simulated time, as {@link SimulatedCluster} runs single members.
  * Hosts are numbered from 0. Time passes only in {@link #run}, {@link #runUntil}, and while the calling thread waits for an answer.
@@ -42,19 +43,22 @@ public final class SimulatedHosts implements AutoCloseable {
     }
 
     /** Makes the hosts that start from now on declare a group. The checks compare commands and results by the given codecs. */
-    public <C, R extends @Nullable Object> SimulatedHosts group(String name, GroupType<C, R, ?> type, Codec<C> commands, Codec<R> results) {
+    public <C, R extends @Nullable Object> SimulatedHosts group(
+            String name, GroupType<C, R, ?> type, Codec<C> commands, Codec<R> results) {
         return declare(name, type, 0, commands, results);
     }
 
     /** Like {@link #group}, for a set of shards. */
-    public <C, R extends @Nullable Object> SimulatedHosts shards(String name, GroupType<C, R, ?> type, int count, Codec<C> commands, Codec<R> results) {
+    public <C, R extends @Nullable Object> SimulatedHosts shards(
+            String name, GroupType<C, R, ?> type, int count, Codec<C> commands, Codec<R> results) {
         if (count < 1) {
             throw new IllegalArgumentException("count: " + count + " must be greater than 0");
         }
         return declare(name, type, count, commands, results);
     }
 
-    private <C, R extends @Nullable Object> SimulatedHosts declare(String name, GroupType<C, R, ?> type, int shards, Codec<C> commands, Codec<R> results) {
+    private <C, R extends @Nullable Object> SimulatedHosts declare(
+            String name, GroupType<C, R, ?> type, int shards, Codec<C> commands, Codec<R> results) {
         HostCluster.groupNames(name, shards).forEach(group -> cluster.newGroup(group, commands, results));
         cluster.declare(name, shards, host -> type);
         return this;

@@ -1,12 +1,12 @@
 package dev.coracle.testkit;
 
-import dev.coracle.testkit.internal.run.HostRun;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.internal.application.RegisterWorkload;
 import dev.coracle.testkit.internal.base.DeltaDebugging;
 import dev.coracle.testkit.internal.base.MutedLogs;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.run.HostRun;
 import dev.coracle.testkit.internal.run.PodRun;
 import dev.coracle.testkit.internal.run.SeedRun;
 import dev.coracle.testkit.internal.run.StoreRun;
@@ -126,7 +126,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static Simulation<?, ?, ?> ofHosts() {
         return new Simulation<>(
                 (seed, options) -> new HostRun<>(() -> new RegisterWorkload(100), seed, options, true),
-                EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+                EnumSet.allOf(Fault.class),
+                0,
+                Plan.ALL,
+                null);
     }
 
     /**
@@ -137,7 +140,11 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Simulation<C, R, S> ofHosts(
             Supplier<? extends Workload<C, R, S>> workloads) {
         return new Simulation<>(
-                (seed, options) -> new HostRun<>(workloads, seed, options, false), EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+                (seed, options) -> new HostRun<>(workloads, seed, options, false),
+                EnumSet.allOf(Fault.class),
+                0,
+                Plan.ALL,
+                null);
     }
 
     /**

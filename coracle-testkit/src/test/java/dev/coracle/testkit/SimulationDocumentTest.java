@@ -3,6 +3,7 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
+import dev.coracle.testkit.internal.nemesis.GroupFaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,8 @@ class SimulationDocumentTest {
     void theGuideSaysHowManyFaultsThereAre() throws IOException {
         Path root = Path.of(System.getProperty("coracle.root"));
         String guide = Files.readString(root.resolve("docs/guide/testing-your-state-machine.md"));
-        assertThat(guide).contains("[" + (Fault.values().length - CheckpointFaults.ALL.size()) + " faults]");
+        assertThat(guide)
+                .contains("[" + (Fault.values().length - CheckpointFaults.ALL.size() - GroupFaults.OF_HOSTS.size())
+                        + " faults]");
     }
 }

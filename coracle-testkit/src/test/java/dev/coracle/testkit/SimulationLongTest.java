@@ -24,7 +24,7 @@ class SimulationLongTest {
     void clustersSurviveManySeeds() {
         assertThat(run(false, FIXED.multipliedBy(2).dividedBy(3)).faults().keySet())
                 .as("all faults happen")
-                .isEqualTo(EnumSet.complementOf(EnumSet.copyOf(CheckpointFaults.ALL)));
+                .isEqualTo(EnumSet.complementOf(EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_GROUPS)));
     }
 
     @Test

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Plants a bug in a copy of the project, and runs seeds until one finds it: the seed that found it last, then all others
- * in order. Bugs in the store and in checkpoints are hunted by their own simulations.
+ * in order. Bugs in the store, in checkpoints and in hosts are hunted by their own simulations.
  */
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
@@ -52,7 +52,8 @@ final class HarnessHunt {
         Optional<Found> found = search(
                 Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))),
                 LongStream.concat(known, LongStream.rangeClosed(1, seeds)).distinct(),
-                counts);
+                counts,
+                HostBugs.ALL.contains(mutant) ? "hosts" : simulationFor(mutant.file()));
         if (found.isPresent()) {
             KNOWN.found(mutant, Long.toString(found.get().seed()));
         }
@@ -65,13 +66,16 @@ final class HarnessHunt {
         for (String file : files) {
             sources.put(file, ProjectCopy.source(file));
         }
-        return search(sources, LongStream.rangeClosed(1, seeds), any -> true);
+        return search(
+                sources,
+                LongStream.rangeClosed(1, seeds),
+                any -> true,
+                simulationFor(sources.keySet().iterator().next()));
     }
 
-    private static Optional<Found> search(Map<String, String> sources, LongStream seeds, Predicate<String> counts)
-            throws Exception {
-        String file = sources.keySet().iterator().next();
-        String kind = simulationFor(file);
+    private static Optional<Found> search(
+            Map<String, String> sources, LongStream seeds, Predicate<String> counts, String kind) throws Exception {
+
         Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
         try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
             for (long seed : seeds.toArray()) {

@@ -17,6 +17,7 @@ public final class SeedWorld {
                 case "store" -> Simulation.ofSharedStructures();
                 case "disk" -> Simulation.ofRegistersOnDisk();
                 case "pods" -> Simulation.ofPods();
+                case "hosts" -> Simulation.ofHosts();
                 default -> Simulation.ofRegisters();
             };
             simulation.run(seed);

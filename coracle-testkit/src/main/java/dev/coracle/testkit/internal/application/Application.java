@@ -1,9 +1,9 @@
 package dev.coracle.testkit.internal.application;
 
-import dev.coracle.GroupType;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
+import dev.coracle.GroupType;
 import dev.coracle.Member;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
@@ -76,9 +76,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Map<Host, Long> reached = new HashMap<>();
 
     private Consumer<Host> atQuery = host -> {};
-    
-/** The numbers of the requests that were made for this application's group. */
-private final BitSet own = new BitSet();
+
+    /** The numbers of the requests that were made for this application's group. */
+    private final BitSet own = new BitSet();
 
     public Application(Workload<C, R, S> workload, CommandLedger ledger, Releases releases, SplittableRandom random) {
         this.workload = workload;
@@ -130,8 +130,8 @@ private final BitSet own = new BitSet();
     /** Returns a command that goes through the log but does not change the workload's state. */
     public Numbered<C> emptyWrite() {
         int number = nextRequest();
-releases.assign(number, false);
-return new Numbered<>(number, null);
+        releases.assign(number, false);
+        return new Numbered<>(number, null);
     }
 
     /**
@@ -140,15 +140,15 @@ return new Numbered<>(number, null);
      */
     public Numbered<C> emptyQuery(Consumer<Host> code) {
         int number = nextRequest();
-emptyQueries.put(number, code);
-return new Numbered<>(number, null);
-}
+        emptyQueries.put(number, code);
+        return new Numbered<>(number, null);
+    }
 
-private int nextRequest() {
-int number = releases.nextRequest();
-own.set(number);
-return number;
-}
+    private int nextRequest() {
+        int number = releases.nextRequest();
+        own.set(number);
+        return number;
+    }
 
     public boolean throwsInApply(Numbered<C> request) {
         return throwing.get(request.number());
@@ -189,42 +189,49 @@ return number;
                 .commandVersion(releases::neededBy)
                 .commandCheck(command -> check(host, command))
                 .listener(listener(host));
-}
+    }
 
-/**
- * Returns the type of one or more groups for the process on a host, with the same settings as {@link #builder}.
- *
- * @param groups the application of each group, by the group's name
- * @param machines creates the state machine of a group
- */
-public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> type(
-String name, Host host, Map<String, Application<C, R, S>> groups, Function<String, StateMachine<Numbered<C>, Numbered<R>>> machines) {
-Application<C, R, S> any = groups.values().iterator().next();
-Function<Numbered<?>, Application<C, R, S>> owner = request -> groups.values().stream().filter(each -> each.own.get(request.number())).findFirst().orElse(any);
-return GroupType.of(
-name,
-machines,
-any.releases.leveled(Codec.of(any.commands::encode, bytes -> any.decode(host, bytes))),
-Codec.<Numbered<R>>of(result -> owner.apply(result).encode(result), any.results::decode))
-.commandVersion(any.releases::neededBy)
-.commandCheck(command -> owner.apply(command).check(host, command))
-.listener(group -> any.listener(host));
-}
+    /**
+     * Returns the type of one or more groups for the process on a host, with the same settings as {@link #builder}.
+     *
+     * @param groups the application of each group, by the group's name
+     * @param machines creates the state machine of a group
+     */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>>
+            GroupType<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> type(
+                    String name,
+                    Host host,
+                    Map<String, Application<C, R, S>> groups,
+                    Function<String, StateMachine<Numbered<C>, Numbered<R>>> machines) {
+        Application<C, R, S> any = groups.values().iterator().next();
+        Function<Numbered<?>, Application<C, R, S>> owner = request -> groups.values().stream()
+                .filter(each -> each.own.get(request.number()))
+                .findFirst()
+                .orElse(any);
+        return GroupType.of(
+                        name,
+                        machines,
+                        any.releases.leveled(Codec.of(any.commands::encode, bytes -> any.decode(host, bytes))),
+                        Codec.<Numbered<R>>of(result -> owner.apply(result).encode(result), any.results::decode))
+                .commandVersion(any.releases::neededBy)
+                .commandCheck(command -> owner.apply(command).check(host, command))
+                .listener(group -> any.listener(host));
+    }
 
-private RaftListener listener(Host host) {
-return new RaftListener() {
-@Override
-public void onLeaderChanged(Optional<Member> leader) {
-maybeThrow(host);
-}
-};
-}
+    private RaftListener listener(Host host) {
+        return new RaftListener() {
+            @Override
+            public void onLeaderChanged(Optional<Member> leader) {
+                maybeThrow(host);
+            }
+        };
+    }
 
-private void requireOwn(Numbered<C> request) {
-if (!own.get(request.number())) {
-ledger.onForeign(request.number());
-}
-}
+    private void requireOwn(Numbered<C> request) {
+        if (!own.get(request.number())) {
+            ledger.onForeign(request.number());
+        }
+    }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
         // The fault APPLICATION_THROWS makes decoding throw. Committed commands are spared, because a member that
@@ -291,7 +298,7 @@ ledger.onForeign(request.number());
         @Override
         public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
             requireOwn(request);
-if (throwsInApply(request)) {
+            if (throwsInApply(request)) {
                 throw new SkipSettings.BadCommandException(request.number(), entry.index());
             }
             releases.onApplied(host, request, entry);
@@ -305,7 +312,7 @@ if (throwsInApply(request)) {
         @Override
         public Numbered<R> query(Numbered<C> request) {
             requireOwn(request);
-atQuery.accept(host);
+            atQuery.accept(host);
             maybeThrow(host);
             Consumer<Host> code = emptyQueries.get(request.number());
             if (code != null) {

@@ -1,7 +1,5 @@
 package dev.coracle.testkit.internal.application;
 
-import java.util.function.IntFunction;
-import java.nio.file.Path;
 import dev.coracle.StateMachine;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Invariant;
@@ -12,9 +10,11 @@ import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +31,7 @@ public final class DiskMachines {
     private final Processes processes;
     private final SplittableRandom random;
     private final IntFunction<Path> directories;
-private final boolean comesFromHeap;
+    private final boolean comesFromHeap;
     private final boolean hasDigests;
     private final TableMachine.Mistake mistake;
 
@@ -49,17 +49,18 @@ private final boolean comesFromHeap;
     private long startedFrom;
 
     /** Creates the state machines of single members. */
-public DiskMachines(Processes processes, SplittableRandom random) {
-this(processes, random, random.nextInt(4) == 0, host -> MemberFiles.DIRECTORY);
-}
+    public DiskMachines(Processes processes, SplittableRandom random) {
+        this(processes, random, random.nextInt(4) == 0, host -> MemberFiles.DIRECTORY);
+    }
 
-/** Creates the state machines of a hosted group, which is on disk from its creation. */
-public DiskMachines(Processes processes, SplittableRandom random, IntFunction<Path> directories) {
-this(processes, random, false, directories);
-}
+    /** Creates the state machines of a hosted group, which is on disk from its creation. */
+    public DiskMachines(Processes processes, SplittableRandom random, IntFunction<Path> directories) {
+        this(processes, random, false, directories);
+    }
 
-private DiskMachines(Processes processes, SplittableRandom random, boolean comesFromHeap, IntFunction<Path> directories) {
-this.directories = directories;
+    private DiskMachines(
+            Processes processes, SplittableRandom random, boolean comesFromHeap, IntFunction<Path> directories) {
+        this.directories = directories;
         this.processes = processes;
         this.random = random;
         this.comesFromHeap = comesFromHeap;
@@ -194,7 +195,7 @@ this.directories = directories;
     public boolean holdsCheckpoint(int host) {
         SimDisk disk = processes.host(host).disk();
         Path snapshots = MemberFiles.snapshots(directories.apply(host));
-return disk.durableNames(snapshots).stream()
+        return disk.durableNames(snapshots).stream()
                 .filter(DiskMachines::isSnapshot)
                 .reduce((older, newer) -> newer)
                 .map(name -> disk.durableBytes(snapshots.resolve(name), 0, Integer.MAX_VALUE))

@@ -32,7 +32,7 @@ public final class Releases {
     private Runnable atFirstUse = () -> {};
     private int newest;
 
-private int requests;
+    private int requests;
 
     /**
      * The highest application version that any applied command has required. The cluster already supports this version,

@@ -1,7 +1,7 @@
 package dev.coracle.testkit.internal.base;
 
-import java.util.HexFormat;
 import java.nio.file.Path;
+import java.util.HexFormat;
 
 /** The paths of a member's files on its simulated disk. */
 public final class MemberFiles {
@@ -11,20 +11,20 @@ public final class MemberFiles {
     public static final Path CHECKPOINTS = DIRECTORY.resolve("checkpoints");
 
     public static final Path JOURNAL = DIRECTORY.resolve("log/wal");
-public static final Path SUMMARIES = DIRECTORY.resolve("log/snap");
+    public static final Path SUMMARIES = DIRECTORY.resolve("log/snap");
 
-private MemberFiles() {}
+    private MemberFiles() {}
 
-/** Returns the directory of a hosted replica, which holds snapshots and checkpoints as a member's directory does. */
-public static Path replica(long key) {
-return DIRECTORY.resolve("groups").resolve(HexFormat.of().toHexDigits(key));
-}
+    /** Returns the directory of a hosted replica, which holds snapshots and checkpoints as a member's directory does. */
+    public static Path replica(long key) {
+        return DIRECTORY.resolve("groups").resolve(HexFormat.of().toHexDigits(key));
+    }
 
-public static Path snapshots(Path directory) {
-return directory.resolve(SNAPSHOTS.getFileName());
-}
+    public static Path snapshots(Path directory) {
+        return directory.resolve(SNAPSHOTS.getFileName());
+    }
 
-public static Path checkpoints(Path directory) {
-return directory.resolve(CHECKPOINTS.getFileName());
-}
+    public static Path checkpoints(Path directory) {
+        return directory.resolve(CHECKPOINTS.getFileName());
+    }
 }

@@ -25,7 +25,9 @@ public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
 
     /** Returns this plan for clients whose operation 0 is the run's operation {@code first}. */
     public Plan fromOperation(int first) {
-        return operations == null ? this : new Plan(faults, operations.get(first, Math.max(first, operations.length())));
+        return operations == null
+                ? this
+                : new Plan(faults, operations.get(first, Math.max(first, operations.length())));
     }
 
     /**

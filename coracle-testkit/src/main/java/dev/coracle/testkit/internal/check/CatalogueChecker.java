@@ -5,6 +5,7 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.ViolationSink;
 import java.util.HashMap;
 import java.util.Map;
+
 /** Checks that the catalogues of all hosts never use a number twice ({@link Invariant#NUMBERS_USED_ONCE}). */
 public final class CatalogueChecker {
     private final ViolationSink violations;

@@ -21,12 +21,12 @@ public final class DurableLog {
          */
         default void onSegmentWithoutState(String segment) {}
 
-/** Reports that one durable file of a host relies on another that is missing or damaged. */
-default void onMissing(String text) {}
-}
+        /** Reports that one durable file of a host relies on another that is missing or damaged. */
+        default void onMissing(String text) {}
+    }
 
-/** Stands for the hash of an entry that cannot be read. */
-static final long UNKNOWN_HASH = -1;
+    /** Stands for the hash of an entry that cannot be read. */
+    static final long UNKNOWN_HASH = -1;
 
     private final Listener listener;
     private final Runnable reader;
@@ -143,18 +143,18 @@ static final long UNKNOWN_HASH = -1;
         snapshotIndex = Math.max(snapshotIndex, index);
         if (index > lastIndex || (index > baseIndex && terms[(int) index] != snapshotTerm)) {
             restartAt(index, snapshotTerm);
-}
-}
+        }
+    }
 
-/** Forgets all entries. The next one follows the given index. */
-void restartAt(long index, long ofTerm) {
-baseIndex = index;
-baseTerm = ofTerm;
-lastIndex = index;
-if (index >= terms.length) {
-terms = Arrays.copyOf(terms, (int) Math.max(index + 1, terms.length * 2L));
-}
-}
+    /** Forgets all entries. The next one follows the given index. */
+    void restartAt(long index, long ofTerm) {
+        baseIndex = index;
+        baseTerm = ofTerm;
+        lastIndex = index;
+        if (index >= terms.length) {
+            terms = Arrays.copyOf(terms, (int) Math.max(index + 1, terms.length * 2L));
+        }
+    }
 
     private final class MemberRecords implements WalReader.Records {
         @Override

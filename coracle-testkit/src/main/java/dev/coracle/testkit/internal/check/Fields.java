@@ -1,6 +1,7 @@
 package dev.coracle.testkit.internal.check;
 
 import java.nio.ByteBuffer;
+
 /** A cursor over the fields of a protobuf message. */
 final class Fields {
     final byte[] bytes;
@@ -48,20 +49,20 @@ final class Fields {
     }
 
     /** Returns the next length-delimited field that has this number. */
-Fields field(int wanted) {
-while (next()) {
-if (number == wanted && !isNumber) {
-return message();
-}
-}
-throw new IllegalStateException("a message has no field " + wanted);
-}
+    Fields field(int wanted) {
+        while (next()) {
+            if (number == wanted && !isNumber) {
+                return message();
+            }
+        }
+        throw new IllegalStateException("a message has no field " + wanted);
+    }
 
-ByteBuffer remaining() {
-return ByteBuffer.wrap(bytes, at, end - at).slice();
-}
+    ByteBuffer remaining() {
+        return ByteBuffer.wrap(bytes, at, end - at).slice();
+    }
 
-Fields message() {
+    Fields message() {
         return new Fields(bytes, from, at);
     }
 

@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.check;
 
-import java.util.function.Function;
 import dev.coracle.node.NodeView;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.EntryId;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -50,9 +50,9 @@ public final class RaftChecker {
     private final Set<Long> copied = new HashSet<>();
 
     /** The ids of the members whose files a fault has damaged. */
-private final Set<Long> damaged = new HashSet<>();
+    private final Set<Long> damaged = new HashSet<>();
 
-private long committedUpTo;
+    private long committedUpTo;
     private ConfState committedBy = ConfState.EMPTY;
 
     /** The term of each committed entry, by log index; 0 where the term is not known. */
@@ -128,16 +128,16 @@ private long committedUpTo;
             @Override
             public void onEntry(long index, long term, long previousTerm, long hash) {
                 if (hash != DurableLog.UNKNOWN_HASH) {
-checkEntry(id, index, term, hash);
-}
-}
+                    checkEntry(id, index, term, hash);
+                }
+            }
 
-@Override
-public void onMissing(String text) {
-if (!damaged.contains(id)) {
-violations.report(Invariant.NOTHING_FORGOTTEN, "node " + id + ": " + text);
-}
-}
+            @Override
+            public void onMissing(String text) {
+                if (!damaged.contains(id)) {
+                    violations.report(Invariant.NOTHING_FORGOTTEN, "node " + id + ": " + text);
+                }
+            }
 
             @Override
             public void onSegmentWithoutState(String segment) {

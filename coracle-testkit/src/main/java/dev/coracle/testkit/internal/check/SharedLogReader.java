@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+
 /**
  * Reads one replica's log from a host's durable files: the journal, its summary, and the replica's entry files. This is the testkit's own
  * parser of the formats in docs/internals/shared-log.md. Each new summary replaces what was read before, as it would at a restart.
@@ -215,7 +216,8 @@ public final class SharedLogReader implements WalReader.Records {
             Stored entry = in == null ? null : filedEntry(in);
             if (entry == null) {
                 in = null;
-                listener.onMissing("the summary names entry " + index + " in " + path + ", which a power cut would lose");
+                listener.onMissing(
+                        "the summary names entry " + index + " in " + path + ", which a power cut would lose");
                 entry = new Stored(index, termOf(index, terms), false, DurableLog.UNKNOWN_HASH);
             }
             if (index > into.base.index()) {
@@ -238,7 +240,11 @@ public final class SharedLogReader implements WalReader.Records {
     }
 
     private static long termOf(long index, List<EntryId> terms) {
-        return terms.stream().filter(start -> start.index() <= index).mapToLong(EntryId::term).max().orElse(0);
+        return terms.stream()
+                .filter(start -> start.index() <= index)
+                .mapToLong(EntryId::term)
+                .max()
+                .orElse(0);
     }
 
     // ---- fields

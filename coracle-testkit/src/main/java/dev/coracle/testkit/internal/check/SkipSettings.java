@@ -1,7 +1,5 @@
 package dev.coracle.testkit.internal.check;
 
-import java.util.function.Consumer;
-import dev.coracle.RaftBuilder;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
@@ -12,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class SkipSettings {
     private static final Pattern ADVICE = Pattern.compile("skipEntry set to \"(\\p{XDigit}+):(\\d+)\"");
 
-private static final Pattern REQUEST = Pattern.compile("bad request (\\d+)");
+    private static final Pattern REQUEST = Pattern.compile("bad request (\\d+)");
 
     /**
      * The exception that a state machine's {@code apply} throws on purpose, when it gets a command that was injected by
@@ -37,7 +36,7 @@ private static final Pattern REQUEST = Pattern.compile("bad request (\\d+)");
         private final long index;
 
         public BadCommandException(int request, long index) {
-super("bad request " + request);
+            super("bad request " + request);
             this.request = request;
             this.index = index;
         }
@@ -68,19 +67,19 @@ super("bad request " + request);
      * those entries. When the member restarts, it is configured like the others.
      */
     public void configure(Host host, Consumer<String> skipEntry) {
-byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
+        byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
         boolean sameCluster =
                 file != null && new String(file, StandardCharsets.UTF_8).contains("cluster-id=" + clusterId + "\n");
         give(host, sameCluster ? List.copyOf(indexes.values()) : List.of(), skipEntry);
-}
+    }
 
-/** Configures a starting host. Its directory does not name the group's cluster, so it is always configured. */
-public void configureHost(Host host, Consumer<String> skipEntry) {
-give(host, List.copyOf(indexes.values()), skipEntry);
-}
+    /** Configures a starting host. Its directory does not name the group's cluster, so it is always configured. */
+    public void configureHost(Host host, Consumer<String> skipEntry) {
+        give(host, List.copyOf(indexes.values()), skipEntry);
+    }
 
-private void give(Host host, List<Long> skipped, Consumer<String> skipEntry) {
-skipped.forEach(index -> skipEntry.accept(clusterId + ":" + index));
+    private void give(Host host, List<Long> skipped, Consumer<String> skipEntry) {
+        skipped.forEach(index -> skipEntry.accept(clusterId + ":" + index));
         given.put(host, skipped);
     }
 
@@ -113,6 +112,9 @@ skipped.forEach(index -> skipEntry.accept(clusterId + ":" + index));
         Matcher request = REQUEST.matcher(text);
         return advice.find()
                 && request.find()
-                && onStop(host, text, new BadCommandException(Integer.parseInt(request.group(1)), Long.parseLong(advice.group(2))));
+                && onStop(
+                        host,
+                        text,
+                        new BadCommandException(Integer.parseInt(request.group(1)), Long.parseLong(advice.group(2))));
     }
 }

@@ -1,51 +1,25 @@
 package dev.coracle.testkit.internal.cluster;
 
-import dev.coracle.testkit.internal.check.DurableLog;
-import java.nio.file.Path;
 import dev.coracle.Codec;
-import dev.coracle.DiskStateMachine;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
-import dev.coracle.StartException;
 import dev.coracle.StateMachine;
-import dev.coracle.StopReason;
-import dev.coracle.World;
-import dev.coracle.node.Failure;
-import dev.coracle.node.NodeStatus;
-import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
-import dev.coracle.node.Reply;
-import dev.coracle.node.StorageException;
-import dev.coracle.raft.Check;
-import dev.coracle.raft.Message;
-import dev.coracle.raft.RoleName;
-import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.Invariant;
-import dev.coracle.testkit.internal.application.DiskMachines;
-import dev.coracle.testkit.internal.application.RealFiles;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.check.CallTracker;
-import dev.coracle.testkit.internal.check.RaftChecker;
-import dev.coracle.testkit.internal.check.SkipSettings;
-import dev.coracle.testkit.internal.check.StateMachineChecker;
+import dev.coracle.testkit.internal.check.DurableLog;
 import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
-import dev.coracle.testkit.internal.world.SimulatedNetwork;
-import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -54,7 +28,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one {@link Raft} in each process. */
@@ -66,9 +39,6 @@ public final class Cluster<C, R extends @Nullable Object> extends Deployment<C, 
      */
     private static final Duration FILE_CHECK_DELAY = Duration.ofMillis(20);
 
-
-
-
     private final Function<Host, StateMachine<C, R>> machines;
     private final Codec<C> commands;
     private final Codec<R> results;
@@ -78,8 +48,8 @@ public final class Cluster<C, R extends @Nullable Object> extends Deployment<C, 
 
     private IntConsumer afterStart = host -> {};
 
-/** The member that has started last on each host, until its process ends. */
-private final Map<Integer, Raft<C, R, StateMachine<C, R>>> members = new HashMap<>();
+    /** The member that has started last on each host, until its process ends. */
+    private final Map<Integer, Raft<C, R, StateMachine<C, R>>> members = new HashMap<>();
 
     /**
      * Creates a cluster in which no member runs yet.
@@ -97,7 +67,7 @@ private final Map<Integer, Raft<C, R, StateMachine<C, R>>> members = new HashMap
         this.machines = machines;
         this.commands = commands;
         this.results = results;
-        
+
         this.builders = (host, machine) -> Raft.builder(machine, commands, results);
         this.settings = builder -> {
             var unused = settings.apply(builder);
@@ -106,9 +76,6 @@ private final Map<Integer, Raft<C, R, StateMachine<C, R>>> members = new HashMap
         processes.setStepCheck(machineChecker()::violation);
         processes.network().setObserver(traffic());
     }
-
-
-
 
     /**
      * Sets the function that creates the {@code RaftBuilder} for each member that starts. The function receives the
@@ -126,21 +93,22 @@ private final Map<Integer, Raft<C, R, StateMachine<C, R>>> members = new HashMap
         afterStart = action;
     }
 
-
-
     // ---- hosts and members
 
-@Override
-public void startFirst(int host, int count) {
-List<Member> first = firstMembers(count);
-start(host, builder -> builder.members(first));
-}
+    @Override
+    public void startFirst(int host, int count) {
+        List<Member> first = firstMembers(count);
+        start(host, builder -> builder.members(first));
+    }
 
-@Override
-public void startJoining(int host, List<Integer> others, long replaces) {
-start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder.join(addresses(others)).replaces(replaces));
-}
-
+    @Override
+    public void startJoining(int host, List<Integer> others, long replaces) {
+        start(
+                host,
+                builder -> replaces == 0
+                        ? builder.join(addresses(others))
+                        : builder.join(addresses(others)).replaces(replaces));
+    }
 
     /**
      * Starts a member on {@code host}. If its disk has data, the member resumes from that data. Otherwise, if one of
@@ -158,9 +126,6 @@ start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder
         String[] addresses = addresses(IntStream.range(0, founders).boxed().toList());
         start(host, builder -> builder.founders(addresses));
     }
-
-
-
 
     private void start(int number, UnaryOperator<RaftBuilder<C, R, StateMachine<C, R>>> mode) {
         Host host = processes.host(number);
@@ -217,10 +182,6 @@ start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder
         return new DurableLog(processes.host(host).disk(), MemberFiles.LOG, listener);
     }
 
-
-
-
-
     /**
      * Deletes the data directory of a running member, as an operator might by mistake. A member checks periodically
      * that its log files exist. This method pauses the member until its next check is due, so that the member notices
@@ -237,8 +198,6 @@ start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder
         processes.pause(host, FILE_CHECK_DELAY);
     }
 
-
-
     @Override
     public @Nullable Raft<C, R, StateMachine<C, R>> member(int host) {
         return processes.isUp(host) ? members.get(host) : null;
@@ -249,20 +208,6 @@ start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder
         SimProcess process = processes.host(host).process();
         return process == null ? null : process.node();
     }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 
     /** Opens a client that knows the addresses of all hosts. The client runs in a new process on a separate host. */
     public RaftClient<C, R> openClient() {
@@ -279,19 +224,4 @@ start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder
                 .addresses(processes.addresses())
                 .open(processes.bootClient().world());
     }
-
-
-
-
-    
-
-
-
-
-
-
-
-
-
-
 }

@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The processes of one cluster, which run single members or hosts. It starts them, and records why each one stopped. As a {@link
  * RaftGroup} it is the group that has one member for each process.
@@ -43,7 +44,6 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
      * the test JVM's heap.
      */
     static final int SEGMENT_BYTES = 4 << 20;
-
 
     /** What became of the latest start on one host. */
     private static final class Start {
@@ -92,10 +92,11 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
         return List.of();
     }
 
-
     List<Member> firstMembers(int count) {
         raftChecker().onFirstVoters(LongStream.rangeClosed(1, count).boxed().collect(Collectors.toSet()));
-        return IntStream.range(0, count).mapToObj(i -> Member.voter(i + 1, processes.address(i))).toList();
+        return IntStream.range(0, count)
+                .mapToObj(i -> Member.voter(i + 1, processes.address(i)))
+                .toList();
     }
 
     SimProcess boot(int host) {
@@ -205,7 +206,7 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
     public String toString() {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < processes.hosts(); i++) {
-            
+
             RaftNode node = node(i);
             text.append("\n  ").append(i).append(": ");
             if (node != null) {
@@ -217,8 +218,8 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
             }
         }
         hostedGroups().forEach(text::append);
-return text.toString();
-}
+        return text.toString();
+    }
 
     /** Tells whether an error's text reports damaged or missing files, as opposed to a failed disk operation. */
     static boolean saysDamaged(String text) {
@@ -251,7 +252,6 @@ return text.toString();
         processes.host(host).replaceDisk(copy);
         setDamaged(host, true);
         raftChecker().onCopy(id);
-hostedGroups().forEach(group -> group.onCopy(id));
+        hostedGroups().forEach(group -> group.onCopy(id));
     }
-
 }

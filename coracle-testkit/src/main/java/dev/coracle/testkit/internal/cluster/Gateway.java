@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Gateway<C, R> {
     /** Opens the gateway for one request that does not go to a member directly. It may use the process on {@code host}. */
-public interface Factory<C, R> {
-Gateway<C, R> open(int host, Duration timeout, SplittableRandom random);
-}
+    public interface Factory<C, R> {
+        Gateway<C, R> open(int host, Duration timeout, SplittableRandom random);
+    }
 
-final CallTracker calls;
+    final CallTracker calls;
     final SimProcess process;
     final Duration timeout;
     final SplittableRandom random;
@@ -134,14 +134,24 @@ final CallTracker calls;
         private final RaftClient<C, R> client;
 
         /** Uses a client that {@code remote} has opened, and tells it how the calls end. */
-        public Remote(CallTracker calls, RemoteClient<?> remote, RaftClient<C, R> client, Duration timeout, SplittableRandom random) {
+        public Remote(
+                CallTracker calls,
+                RemoteClient<?> remote,
+                RaftClient<C, R> client,
+                Duration timeout,
+                SplittableRandom random) {
             super(calls, remote.process(), timeout, random);
             this.remote = remote;
             this.client = client;
         }
 
         /** Uses the client that a {@code RaftHost} in {@code process} has handed out. */
-        public Remote(CallTracker calls, SimProcess process, RaftClient<C, R> client, Duration timeout, SplittableRandom random) {
+        public Remote(
+                CallTracker calls,
+                SimProcess process,
+                RaftClient<C, R> client,
+                Duration timeout,
+                SplittableRandom random) {
             super(calls, process, timeout, random);
             this.remote = null;
             this.client = client;
@@ -173,7 +183,7 @@ final CallTracker calls;
         public <T extends @Nullable Object> CompletableFuture<T> make(
                 String name, Duration limit, Supplier<CompletableFuture<T>> call) {
             CompletableFuture<T> made = super.make(name, limit, call);
-return remote == null ? made : remote.track(made);
+            return remote == null ? made : remote.track(made);
         }
     }
 }

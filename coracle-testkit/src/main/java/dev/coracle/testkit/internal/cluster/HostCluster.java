@@ -1,8 +1,5 @@
 package dev.coracle.testkit.internal.cluster;
 
-import dev.coracle.World;
-import dev.coracle.node.RaftNode;
-import dev.coracle.testkit.internal.world.HostObserver;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.Member;
@@ -11,6 +8,8 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.MemberFiles;
@@ -20,6 +19,7 @@ import dev.coracle.testkit.internal.check.DurableLog;
 import dev.coracle.testkit.internal.check.SharedLogReader;
 import dev.coracle.testkit.internal.check.SkipSettings;
 import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.HostObserver;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.nio.file.Path;
@@ -36,12 +36,13 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+
 /** Runs one {@link RaftHost} in each process. As a {@link RaftGroup} it is their root group; each other group has a {@link HostedGroup}. */
 public final class HostCluster extends Deployment<byte[], byte[]> {
     /** Matches the path of a file of any replica but the root group's. */
-private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})");
+    private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})");
 
-/**
+    /**
      * One group, or a set of shards.
      *
      * @param shards their number, or 0 for one group
@@ -65,7 +66,8 @@ private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})")
     }
 
     /** Returns the checkers for a group or shard that is about to be declared. */
-    public <C, R extends @Nullable Object> HostedGroup<C, R> newGroup(String name, Codec<C> commands, Codec<R> results) {
+    public <C, R extends @Nullable Object> HostedGroup<C, R> newGroup(
+            String name, Codec<C> commands, Codec<R> results) {
         HostedGroup<C, R> group = new HostedGroup<>(processes, calls(), name, running::get, commands, results);
         byName.put(name, group);
         return group;
@@ -79,7 +81,11 @@ private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})")
 
     /** Returns the names of the groups of a declaration. */
     public static List<String> groupNames(String name, int shards) {
-        return shards == 0 ? List.of(name) : IntStream.range(0, shards).mapToObj(index -> name + "/" + index).toList();
+        return shards == 0
+                ? List.of(name)
+                : IntStream.range(0, shards)
+                        .mapToObj(index -> name + "/" + index)
+                        .toList();
     }
 
     public HostedGroup<?, ?> group(String name) {
@@ -114,7 +120,11 @@ private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})")
 
     @Override
     public void startJoining(int host, List<Integer> others, long replaces) {
-        start(host, builder -> replaces == 0 ? builder.join(addresses(others)) : builder.join(addresses(others)).replaces(replaces));
+        start(
+                host,
+                builder -> replaces == 0
+                        ? builder.join(addresses(others))
+                        : builder.join(addresses(others)).replaces(replaces));
     }
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
@@ -123,7 +133,7 @@ private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})")
         running.put(number, process);
         process.process().atEnd(() -> running.remove(number));
         process.process().observe(0, traffic());
-process.process().setHostObserver(new Replicas(number, process));
+        process.process().setHostObserver(new Replicas(number, process));
         RaftHostBuilder builder = RaftHost.builder()
                 .raftAddress(machine.address())
                 .dataDirectory(MemberFiles.DIRECTORY)
@@ -134,7 +144,8 @@ process.process().setHostObserver(new Replicas(number, process));
         for (Declared each : declared) {
             GroupType<?, ?, ?> type = each.types.apply(machine);
             groupNames(each.name, each.shards).forEach(name -> process.declare(name, type));
-            var unused = each.shards == 0 ? builder.group(each.name, type) : builder.shards(each.name, type, each.shards);
+            var unused =
+                    each.shards == 0 ? builder.group(each.name, type) : builder.shards(each.name, type, each.shards);
         }
         groups.forEach(group -> group.skips().configureHost(machine, builder::skipEntry));
         launch(number, () -> {
@@ -144,12 +155,10 @@ process.process().setHostObserver(new Replicas(number, process));
         });
     }
 
-
     @Override
-    
     void afterTurn(int host, SimProcess turned) {
         super.afterTurn(host, turned);
-        
+
         for (HostedGroup<?, ?> group : groups) {
             group.afterTurn(host, turned);
         }
@@ -192,8 +201,10 @@ process.process().setHostObserver(new Replicas(number, process));
 
     @Override
     boolean checkStop(int host, StopReason reason) {
-        if (reason.cause() instanceof SkipSettings.BadCommandException || REPLICA_FILE.matcher(reason.text()).find()) {
-            processes.violated(Invariant.REPLICAS_FAIL_ALONE, "host " + host + " stops: " + reason.text(), reason.cause());
+        if (reason.cause() instanceof SkipSettings.BadCommandException
+                || REPLICA_FILE.matcher(reason.text()).find()) {
+            processes.violated(
+                    Invariant.REPLICAS_FAIL_ALONE, "host " + host + " stops: " + reason.text(), reason.cause());
         }
         return super.checkStop(host, reason);
     }
@@ -204,13 +215,13 @@ process.process().setHostObserver(new Replicas(number, process));
     }
 
     @Override
-public @Nullable RaftNode node(int host) {
-RaftHostProcess process = running.get(host);
-return process == null ? null : process.root();
-}
+    public @Nullable RaftNode node(int host) {
+        RaftHostProcess process = running.get(host);
+        return process == null ? null : process.root();
+    }
 
-@Override
-public long runningId(int host) {
+    @Override
+    public long runningId(int host) {
         RaftHost started = host(host);
         return started == null ? 0 : started.id();
     }
@@ -252,7 +263,8 @@ public long runningId(int host) {
 
         @Override
         @SuppressWarnings("unchecked") // The group's type has made the machine.
-        public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(World.Replica replica, StateMachine<C, R> machine) {
+        public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
+                World.Replica replica, StateMachine<C, R> machine) {
             catalogueChecker.onStart(replica);
             return ((HostedGroup<C, R>) group(replica.group())).onStart(host, replica, machine);
         }

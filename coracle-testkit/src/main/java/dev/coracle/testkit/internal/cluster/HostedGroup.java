@@ -1,12 +1,11 @@
 package dev.coracle.testkit.internal.cluster;
 
-import dev.coracle.World;
-import java.util.function.IntFunction;
 import dev.coracle.Codec;
 import dev.coracle.GroupStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
+import dev.coracle.World;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
@@ -26,15 +25,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
+
 /** One group of a {@link HostCluster}.  */
 public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<C, R> {
 
     private final String name;
     private final IntFunction<@Nullable RaftHostProcess> running;
-    
-/** The replica that has started last on each host. */
-private final Map<Integer, World.Replica> replicas = new HashMap<>();
+
+    /** The replica that has started last on each host. */
+    private final Map<Integer, World.Replica> replicas = new HashMap<>();
 
     /** The replica on each host whose stop is being watched. */
     private final Map<Integer, Raft<?, ?, ?>> watched = new HashMap<>();
@@ -49,7 +50,12 @@ private final Map<Integer, World.Replica> replicas = new HashMap<>();
             IntFunction<@Nullable RaftHostProcess> running,
             Codec<C> commands,
             Codec<R> results) {
-        super(processes, calls, (invariant, text) -> processes.violated(invariant, name + ": " + text), commands, results);
+        super(
+                processes,
+                calls,
+                (invariant, text) -> processes.violated(invariant, name + ": " + text),
+                commands,
+                results);
         this.name = name;
         this.running = running;
     }
@@ -89,7 +95,7 @@ private final Map<Integer, World.Replica> replicas = new HashMap<>();
     @Override
     public Path directory(int host) {
         World.Replica replica = replicas.get(host);
-return MemberFiles.replica(replica == null ? -1 : replica.key());
+        return MemberFiles.replica(replica == null ? -1 : replica.key());
     }
 
     @Override
@@ -107,7 +113,7 @@ return MemberFiles.replica(replica == null ? -1 : replica.key());
 
     /** Arranges to check why the replica on a host stops. */
     @Override
-void onChanged(int host) {
+    void onChanged(int host) {
         Raft<?, ?, ?> raft = member(host);
         RaftHostProcess process = running.apply(host);
         if (raft != null && !raft.equals(watched.put(host, raft))) {
@@ -132,7 +138,10 @@ void onChanged(int host) {
 
     /** Tells whether the replica on a host has stopped because of files that a fault has damaged. */
     boolean refusesDamage(int host) {
-        return isDamaged(host) && problem(host).filter(text -> text.contains(directory(host).toString())).isPresent();
+        return isDamaged(host)
+                && problem(host)
+                        .filter(text -> text.contains(directory(host).toString()))
+                        .isPresent();
     }
 
     @Override
@@ -142,16 +151,20 @@ void onChanged(int host) {
         if (process == null || problem.isEmpty()) {
             return;
         }
-        if (!process.declares(name) || needSkip.remove(process) || skips().onProblem(processes.host(host), problem.get())) {
+        if (!process.declares(name)
+                || needSkip.remove(process)
+                || skips().onProblem(processes.host(host), problem.get())) {
             // Declarations and skipped entries are settings of the host.
             processes.kill(host);
             return;
         }
         if (!isDamaged(host) && Deployment.saysDamaged(problem.get())) {
-            processes.violated(Invariant.SOUND_DISK_ACCEPTED, "host " + host + " refuses " + name + ": " + problem.get());
+            processes.violated(
+                    Invariant.SOUND_DISK_ACCEPTED, "host " + host + " refuses " + name + ": " + problem.get());
         }
         RaftHost started = Objects.requireNonNull(process.host());
-        var unused = calls().make(process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
+        var unused = calls().make(
+                        process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
     }
 
     /** Tells whether exactly the given hosts vote, and their replicas have applied all that is committed. */
@@ -181,8 +194,11 @@ void onChanged(int host) {
         for (int host = 0; host < processes.hosts(); host++) {
             RaftNode node = node(host);
             if (processes.isUp(host)) {
-                text.append("\n  " + name + " on " + host + ": " + (node == null ? "no node" : "node " + node.id() + " " + node.view()))
-                        .append(problem(host).map(problem -> "; stopped: " + problem).orElse(""));
+                text.append("\n  " + name + " on " + host + ": "
+                                + (node == null ? "no node" : "node " + node.id() + " " + node.view()))
+                        .append(problem(host)
+                                .map(problem -> "; stopped: " + problem)
+                                .orElse(""));
             }
         }
         return text.toString();

@@ -114,7 +114,7 @@ public final class Operator {
     /** Tells whether {@code host} runs a member that is in the leader's list of cluster members. */
     public boolean isMember(int host) {
         long id = cluster.runningId(host);
-return members().stream().anyMatch(member -> member.id() == id);
+        return members().stream().anyMatch(member -> member.id() == id);
     }
 
     /**
@@ -142,16 +142,19 @@ return members().stream().anyMatch(member -> member.id() == id);
                     || node.view().applied() < leader.commit()
                     || !node.view().configuration().equals(leader.configuration())) {
                 return false;
-}
-}
-List<Integer> voters = voters();
-return cluster.hostedGroups().stream().allMatch(group -> group.isCaughtUpOn(voters));
-}
+            }
+        }
+        List<Integer> voters = voters();
+        return cluster.hostedGroups().stream().allMatch(group -> group.isCaughtUpOn(voters));
+    }
 
-/** Returns the hosts of the members that vote. */
-public List<Integer> voters() {
-return members().stream().filter(member -> member.role() != Member.Role.LEARNER).map(member -> hostOf(member.address())).toList();
-}
+    /** Returns the hosts of the members that vote. */
+    public List<Integer> voters() {
+        return members().stream()
+                .filter(member -> member.role() != Member.Role.LEARNER)
+                .map(member -> hostOf(member.address()))
+                .toList();
+    }
 
     /**
      * Tells whether the member on {@code host} has an intact disk, that is, no fault has wiped or damaged the disk. A
@@ -271,7 +274,7 @@ return members().stream().filter(member -> member.role() != Member.Role.LEARNER)
             // The member refused to start because its disk is damaged. Follow the advice in the error message: give the
             // member an empty disk, and mark its id for removal from the cluster, so that the member can join again.
             replaceDamagedDisk(host);
-return;
+            return;
         }
         processes.host(host).disk().clearFault();
         hostRecord.joins |= isUnknownToAJoiner(host);
@@ -327,10 +330,10 @@ return;
     public void restartSome(SplittableRandom random) {
         for (int host = 0; host < processes.hosts(); host++) {
             if (!processes.isUp(host) && random.nextBoolean()) {
-start(host);
-} else {
-reviveReplicas(host);
-}
+                start(host);
+            } else {
+                reviveReplicas(host);
+            }
         }
         removeLost();
     }
@@ -345,8 +348,8 @@ reviveReplicas(host);
         List<Member> members = members();
         for (int host = 0; host < processes.hosts(); host++) {
             reviveReplicas(host);
-long id = cluster.id(host);
-boolean wanted = members.isEmpty() || members.stream().anyMatch(member -> member.id() == id);
+            long id = cluster.id(host);
+            boolean wanted = members.isEmpty() || members.stream().anyMatch(member -> member.id() == id);
             if (wanted && !hostRecords.get(host).retired && !processes.isUp(host)) {
                 start(host);
             }

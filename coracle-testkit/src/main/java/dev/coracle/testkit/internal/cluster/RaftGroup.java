@@ -44,6 +44,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+
 /**
  * One Raft group as the simulation sees it: a cluster of single members, a host's root group, or a hosted group. It has the group's
  * checkers, and feeds them each time that a member's process has run a task. Members are addressed by the numbers of their hosts.
@@ -104,14 +105,14 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     public abstract Path directory(int host);
 
     /** Returns what the diary calls this group, followed by a space; empty for a cluster of single members. */
-String title() {
-return "";
-}
+    String title() {
+        return "";
+    }
 
-/** Called when the node on a host has published a new view. */
-void onChanged(int host) {}
+    /** Called when the node on a host has published a new view. */
+    void onChanged(int host) {}
 
-abstract DurableLog openLog(int host, DurableLog.Listener listener);
+    abstract DurableLog openLog(int host, DurableLog.Listener listener);
 
     /** Returns the id of the member that has started on a host and still runs, or 0. */
     public long runningId(int host) {
@@ -129,8 +130,8 @@ abstract DurableLog openLog(int host, DurableLog.Listener listener);
     public void revive(int host) {}
 
     private MemberState state(int host) {
-var unused = processes.host(host);
-while (states.size() <= host) {
+        var unused = processes.host(host);
+        while (states.size() <= host) {
             states.add(new MemberState(processes.host(states.size())));
         }
         return states.get(host);
@@ -140,7 +141,8 @@ while (states.size() <= host) {
     StateMachine<C, R> observe(int host, StateMachine<C, R> own) {
         MemberState state = state(host);
         SimProcess process = processes.process(host);
-        StateMachineChecker<C, R>.CheckedMachine machine = machineChecker.watch("member " + host, own, adapt(state.host, own));
+        StateMachineChecker<C, R>.CheckedMachine machine =
+                machineChecker.watch("member " + host, own, adapt(state.host, own));
         machine.setBeforePin(process::beforePin);
         state.machine = machine;
         state.starts++;
@@ -203,7 +205,8 @@ while (states.size() <= host) {
     }
 
     /** Makes an API call in the process on a host, and checks that it ends within the usual timeout. */
-    public <T extends @Nullable Object> CompletableFuture<T> call(int host, String name, Supplier<CompletableFuture<T>> call) {
+    public <T extends @Nullable Object> CompletableFuture<T> call(
+            int host, String name, Supplier<CompletableFuture<T>> call) {
         return calls.make(processes.process(host), name, Timing.REQUEST_TIMEOUT, call);
     }
 
@@ -347,25 +350,26 @@ while (states.size() <= host) {
     /** Checks a member's invariants. Called each time that the member's process has run a task. */
     @SuppressWarnings("ReferenceEquality") // A node publishes a new view only when something has changed.
     void afterTurn(int host, SimProcess process) {
-RaftNode node = node(host);
-if (node == null) {
-return;
-}
-MemberState state = state(host);
+        RaftNode node = node(host);
+        if (node == null) {
+            return;
+        }
+        MemberState state = state(host);
         NodeView view = node.view();
         NodeView before = state.checkedNode == node ? state.lastView : null;
         if (view == before) {
             return;
         }
         state.lastView = view;
-onChanged(host);
+        onChanged(host);
         if (state.checkedNode != node) {
             state.checkedNode = node;
             state.id = node.id();
             raftChecker.onRun(
                     node.id(),
                     processes.network().incarnation(state.host.address()),
-                    listener -> openLog(host, listener), view);
+                    listener -> openLog(host, listener),
+                    view);
             watch(host, state, process, node);
         }
         if (view.role() == RoleName.LEADER && raftChecker.onLeader(node.id(), view.term())) {
@@ -395,7 +399,8 @@ onChanged(host);
             // On-disk state machines may write different files for equal states, so compare snapshot files only for
             // in-memory state machines.
             if (!state.damaged && diskMachines == null) {
-                raftChecker.onSnapshots(node.id(), state.host.disk(), MemberFiles.snapshots(directory(host)), state.snapshots);
+                raftChecker.onSnapshots(
+                        node.id(), state.host.disk(), MemberFiles.snapshots(directory(host)), state.snapshots);
             }
             boolean[] answered = {false};
             node.status(state.host.clock().nanoTime() + WATCH_NANOS, new Reply<>() {
@@ -448,5 +453,4 @@ onChanged(host);
             }
         }
     }
-
 }

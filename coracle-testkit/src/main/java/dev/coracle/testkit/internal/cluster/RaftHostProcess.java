@@ -1,21 +1,22 @@
 package dev.coracle.testkit.internal.cluster;
 
-import dev.coracle.node.RaftNode;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+
 /** One process that runs a {@link RaftHost}, and the groups that it declares. */
 public final class RaftHostProcess {
     private final SimProcess process;
     private final Map<String, GroupType<?, ?, ?>> types = new HashMap<>();
     private final Map<String, RaftNode> nodes = new HashMap<>();
-private @Nullable RaftNode root;
-private @Nullable RaftHost host;
+    private @Nullable RaftNode root;
+    private @Nullable RaftHost host;
 
     RaftHostProcess(SimProcess process) {
         this.process = process;
@@ -34,26 +35,26 @@ private @Nullable RaftHost host;
         host = started;
     }
 
-
-
     /** Records a node that begins to run. The first is that of the root group. */
-void onNode(String group, RaftNode node) {
-if (root == null) {
-root = node;
-} else {
-nodes.put(group, node);
-}
-}
+    void onNode(String group, RaftNode node) {
+        if (root == null) {
+            root = node;
+        } else {
+            nodes.put(group, node);
+        }
+    }
 
-@Nullable RaftNode root() {
-return root;
-}
+    @Nullable
+    RaftNode root() {
+        return root;
+    }
 
-@Nullable RaftNode node(String group) {
-return nodes.get(group);
-}
+    @Nullable
+    RaftNode node(String group) {
+        return nodes.get(group);
+    }
 
-void declare(String group, GroupType<?, ?, ?> type) {
+    void declare(String group, GroupType<?, ?, ?> type) {
         types.put(group, type);
     }
 
@@ -68,6 +69,8 @@ void declare(String group, GroupType<?, ?, ?> type) {
 
     @Nullable
     Raft<?, ?, ?> replica(String group) {
-        return host == null || !declares(group) ? null : host.replica(group, type(group)).orElse(null);
+        return host == null || !declares(group)
+                ? null
+                : host.replica(group, type(group)).orElse(null);
     }
 }

@@ -1,13 +1,12 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.fault.FaultTimer;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
@@ -171,8 +170,8 @@ public final class AvailabilityCheck {
                 }
                 waited = 0;
                 cluster.revive(host);
-if (!processes.isUp(host)) {
-operator.start(host);
+                if (!processes.isUp(host)) {
+                    operator.start(host);
                 }
             }
             return possible;

@@ -1,7 +1,5 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Fault;
@@ -9,8 +7,9 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.DiskMachines;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.fault.FaultTimer;
 import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
@@ -42,7 +41,9 @@ public final class CheckpointFaults {
     CheckpointFaults(
             RaftGroup<?, ?> cluster,
             DiskMachines machines,
-            Operator operator, DataLossFaults dataLoss, ExtraClients extraClients,
+            Operator operator,
+            DataLossFaults dataLoss,
+            ExtraClients extraClients,
             FaultTimer timer) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -78,12 +79,12 @@ public final class CheckpointFaults {
                 snapshot(host);
             }
             case POWER_IN_CHECKPOINT ->
-                amidCheckpoint(host, random, () -> atOperation(host,  operation, () -> machine.losePowerAt(0)));
+                amidCheckpoint(host, random, () -> atOperation(host, operation, () -> machine.losePowerAt(0)));
             case POWER_AFTER_CHECKPOINT ->
                 amidCheckpoint(host, random, () -> within(1, random, () -> processes.crash(host)));
             case FULL_IN_CHECKPOINT ->
                 amidCheckpoint(host, random, () -> {
-                    atOperation(host,  operation / 3, () -> disk.setCapacity(disk.usedBytes()));
+                    atOperation(host, operation / 3, () -> disk.setCapacity(disk.usedBytes()));
                     within(4, random, () -> {
                         disk.clearFault();
                         disk.setCapacity(Long.MAX_VALUE);
@@ -93,7 +94,8 @@ public final class CheckpointFaults {
                 if (!dataLoss.reserveForDamage(host)) {
                     return false;
                 }
-                Runnable damage = () -> dataLoss.damageCheckpoint(cluster, host, fault == Fault.LOST_CHECKPOINT_FILE, random);
+                Runnable damage =
+                        () -> dataLoss.damageCheckpoint(cluster, host, fault == Fault.LOST_CHECKPOINT_FILE, random);
                 if (host == cluster.leader()) {
                     leaveBehind((host + 1) % processes.hosts(), random, damage);
                 } else {
@@ -128,9 +130,10 @@ public final class CheckpointFaults {
                 int receiver = host == cluster.leader() ? (host + 1) % processes.hosts() : host;
                 SnapshotReception reception = processes.host(receiver).reception();
                 // The groups of a host share their disk, so no one of them can promise how much room it needs.
-if (cluster instanceof Deployment) {
-reception.limitRoom(text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
-}
+                if (cluster instanceof Deployment) {
+                    reception.limitRoom(
+                            text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
+                }
                 leaveBehind(receiver, random, () -> {
                     reception.setDelays(random.split());
                     reception.atNextBegin(() -> timer.unlessEnded(Duration.ZERO, () -> changeLeader(receiver, random)));
@@ -215,7 +218,7 @@ reception.limitRoom(text -> processes.violated(Invariant.ROOM_SUFFICES, "host " 
      * the number of disk operations to let pass first, counted from the next access to a checkpoint file.
      */
     private void atOperation(int host, int operation, Runnable action) {
-Path checkpoints = MemberFiles.checkpoints(cluster.directory(host));
+        Path checkpoints = MemberFiles.checkpoints(cluster.directory(host));
         int[] count = {0};
         processes.host(host).disk().setFault((SimDisk.Operation kind, Path path) -> {
             if ((count[0] > 0 || path.startsWith(checkpoints)) && count[0]++ == operation) {

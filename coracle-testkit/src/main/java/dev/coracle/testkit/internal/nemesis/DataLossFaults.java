@@ -1,15 +1,13 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import dev.coracle.Raft;
 import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.application.Tables;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.check.WalReader;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.world.Processes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,7 +41,7 @@ public final class DataLossFaults {
      */
     public boolean lose(int host) {
         long id = cluster.runningId(host);
-if (id == 0 || !operator.canLoseADisk()) {
+        if (id == 0 || !operator.canLoseADisk()) {
             return false;
         }
         operator.onDiskLost(host, id);
@@ -75,7 +73,7 @@ if (id == 0 || !operator.canLoseADisk()) {
                 rotten = end > 0 && disk.rot(path, random.nextInt(end), random.nextInt(8));
             }
             recordDamage(cluster, host, rotten);
-});
+        });
         return true;
     }
 
@@ -89,9 +87,9 @@ if (id == 0 || !operator.canLoseADisk()) {
             processes.kill(host);
         }
         // The summary is the snapshot of a host's journal.
-boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
-Path directory = summary ? MemberFiles.SUMMARIES : MemberFiles.snapshots(group.directory(host));
-List<String> snapshots = new ArrayList<>(disk.durableNames(directory));
+        boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
+        Path directory = summary ? MemberFiles.SUMMARIES : MemberFiles.snapshots(group.directory(host));
+        List<String> snapshots = new ArrayList<>(disk.durableNames(directory));
         snapshots.removeIf(name -> !name.endsWith(".snap"));
         boolean rotten = false;
         if (!snapshots.isEmpty()) {
@@ -110,24 +108,25 @@ List<String> snapshots = new ArrayList<>(disk.durableNames(directory));
     void damageCheckpoint(RaftGroup<?, ?> group, int host, boolean removes, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         Path path = anyCheckpointFile(disk, MemberFiles.checkpoints(group.directory(host)), random);
-damageFile(group, host, path, removes, random);
-}
+        damageFile(group, host, path, removes, random);
+    }
 
-/** Damages one of the files that hold a hosted replica's committed entries. */
-boolean damageEntries(RaftGroup<?, ?> group, int host, SplittableRandom random) {
-Path directory = group.directory(host);
-List<String> names = new ArrayList<>(processes.host(host).disk().durableNames(directory));
-names.removeIf(name -> !name.endsWith(".entries"));
-if (names.isEmpty() || !reserveForDamage(host)) {
-return false;
-}
-damageFile(group, host, directory.resolve(names.get(random.nextInt(names.size()))), random.nextBoolean(), random);
-return true;
-}
+    /** Damages one of the files that hold a hosted replica's committed entries. */
+    boolean damageEntries(RaftGroup<?, ?> group, int host, SplittableRandom random) {
+        Path directory = group.directory(host);
+        List<String> names = new ArrayList<>(processes.host(host).disk().durableNames(directory));
+        names.removeIf(name -> !name.endsWith(".entries"));
+        if (names.isEmpty() || !reserveForDamage(host)) {
+            return false;
+        }
+        damageFile(
+                group, host, directory.resolve(names.get(random.nextInt(names.size()))), random.nextBoolean(), random);
+        return true;
+    }
 
-private void damageFile(RaftGroup<?, ?> group, int host, Path path, boolean removes, SplittableRandom random) {
-SimDisk disk = processes.host(host).disk();
-int size = size(disk, path);
+    private void damageFile(RaftGroup<?, ?> group, int host, Path path, boolean removes, SplittableRandom random) {
+        SimDisk disk = processes.host(host).disk();
+        int size = size(disk, path);
         boolean found = size > 0 && group.runningId(host) != 0 && exists(disk.process(), path);
         if (found && removes) {
             disk.remove(path);
@@ -142,11 +141,10 @@ int size = size(disk, path);
     void failCheckpointReads(RaftGroup<?, ?> group, int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         Path checkpoints = MemberFiles.checkpoints(group.directory(host));
-Path file = anyCheckpointFile(disk, checkpoints, random);
+        Path file = anyCheckpointFile(disk, checkpoints, random);
         disk.setFault((operation, path) -> {
             boolean same = path.equals(file)
-                    || (path.startsWith(checkpoints)
-                            && path.endsWith(Tables.TABLES + "/" + file.getFileName()));
+                    || (path.startsWith(checkpoints) && path.endsWith(Tables.TABLES + "/" + file.getFileName()));
             if (same && operation == SimDisk.Operation.READ) {
                 throw new IOException("Input/output error");
             }
@@ -154,7 +152,7 @@ Path file = anyCheckpointFile(disk, checkpoints, random);
     }
 
     private static Path anyCheckpointFile(SimDisk disk, Path checkpoints, SplittableRandom random) {
-Path path = checkpoints;
+        Path path = checkpoints;
         for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
             // Descend into a random entry of this directory. Taking the larger of two random indexes favors names that
             // sort last, which are those of the newest checkpoint and of its data files.
@@ -171,7 +169,10 @@ Path path = checkpoints;
         processes.crash(host);
         WalReader log = WalReader.atEnd(disk, cluster.logDirectory());
         if (!log.lastSegment().isEmpty()) {
-            disk.rot(cluster.logDirectory().resolve(log.lastSegment()), log.end() + random.nextInt(600), random.nextInt(8));
+            disk.rot(
+                    cluster.logDirectory().resolve(log.lastSegment()),
+                    log.end() + random.nextInt(600),
+                    random.nextInt(8));
         }
     }
 
@@ -182,7 +183,7 @@ Path path = checkpoints;
      */
     boolean reserveForDamage(int host) {
         long id = cluster.runningId(host);
-if (id == 0 || !operator.canLoseADisk()) {
+        if (id == 0 || !operator.canLoseADisk()) {
             return false;
         }
         operator.setDamagedId(host, id);

@@ -13,10 +13,11 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+
 /** The faults that are aimed at one group. For a host's root group, the clients are those of another group. */
-final class GroupFaults {
+public final class GroupFaults {
     /** The faults that need hosts. */
-    static final Set<Fault> OF_HOSTS = EnumSet.range(Fault.CLOSE_REPLICA, Fault.NEW_GROUPS);
+    public static final Set<Fault> OF_HOSTS = EnumSet.range(Fault.CLOSE_REPLICA, Fault.NEW_GROUPS);
 
     private static final int MAX_CROWDS = 3;
 
@@ -86,11 +87,16 @@ final class GroupFaults {
             case OVERLOAD ->
                 before < MAX_CROWDS && processes.ifUp(host, () -> clients.ask(host, 10 + random.nextInt(20), random));
             case TRANSFER -> members.transfer(group, host, random);
-            case TRANSFER_UNHEARD -> mayProbe && processes.ifUp(leader, () -> leaders.transferAndDeafen(leader, random));
+            case TRANSFER_UNHEARD ->
+                mayProbe && processes.ifUp(leader, () -> leaders.transferAndDeafen(leader, random));
             case REFUSALS -> mayProbe && processes.ifUp(leader, () -> leaders.refuseConnections(leader, random));
             case STEP_DOWN -> {
                 RaftNode node = group.node(host);
-                yield node != null && group.onMember(host, "Raft.stepDown/1", raft -> raft.stepDown(node.view().term()));
+                yield node != null
+                        && group.onMember(
+                                host,
+                                "Raft.stepDown/1",
+                                raft -> raft.stepDown(node.view().term()));
             }
             case FORGET_LEADER -> members.forgetLeader(group, host);
             case CAMPAIGN -> members.campaign(group, host);

@@ -1,10 +1,9 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.fault.FaultTimer;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
 import dev.coracle.testkit.internal.world.Processes;

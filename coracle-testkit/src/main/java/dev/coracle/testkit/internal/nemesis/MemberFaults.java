@@ -1,8 +1,5 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import java.util.Objects;
 import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
@@ -15,14 +12,15 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.transport.grpc.RaftServiceHandler;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -49,15 +47,18 @@ public final class MemberFaults {
 
     /** Requests a transfer of leadership to a random member. */
     boolean transfer(RaftGroup<?, ?> group, int host, SplittableRandom random) {
-List<Member> members = group.members(host);
+        List<Member> members = group.members(host);
         if (members.isEmpty()) {
             return false;
         }
         long id = members.get(random.nextInt(members.size())).id();
         if (!group.equals(cluster)) {
-return group.onMember(host, "Raft.transferLeadership/1", raft -> raft.transferLeadership(id));
-}
-var unused = ask(host, random, "transferLeadership/1",
+            return group.onMember(host, "Raft.transferLeadership/1", raft -> raft.transferLeadership(id));
+        }
+        var unused = ask(
+                host,
+                random,
+                "transferLeadership/1",
                 raft -> raft.transferLeadership(id),
                 client -> client.transferLeadership(id));
         return true;
@@ -74,21 +75,27 @@ var unused = ask(host, random, "transferLeadership/1",
             Function<Raft<?, ?, ?>, CompletableFuture<?>> byMember,
             Function<ClusterClient, CompletableFuture<?>> byClient) {
         Raft<?, ?, ?> raft = cluster.member(host);
-        
+
         if (raft != null && random.nextInt(3) > 0) {
-            return cluster.calls().make(processes.process(host), "Raft." + call, Timing.REQUEST_TIMEOUT, () -> byMember.apply(raft));
+            return cluster.calls()
+                    .make(processes.process(host), "Raft." + call, Timing.REQUEST_TIMEOUT, () -> byMember.apply(raft));
         }
         return askConsole(call, byClient);
-}
+    }
 
-private CompletableFuture<?> askConsole(String call, Function<ClusterClient, CompletableFuture<?>> byClient) {
-ClusterClient client = console.get();
-return console.track(cluster.calls().make(console.process(), "ClusterClient." + call, Timing.REQUEST_TIMEOUT, () -> byClient.apply(client)));
+    private CompletableFuture<?> askConsole(String call, Function<ClusterClient, CompletableFuture<?>> byClient) {
+        ClusterClient client = console.get();
+        return console.track(cluster.calls()
+                .make(
+                        console.process(),
+                        "ClusterClient." + call,
+                        Timing.REQUEST_TIMEOUT,
+                        () -> byClient.apply(client)));
     }
 
     /** Tells the member on a host to start an election. */
     boolean campaign(RaftGroup<?, ?> group, int host) {
-Raft<?, ?, ?> raft = group.member(host);
+        Raft<?, ?, ?> raft = group.member(host);
         if (raft != null) {
             cluster.calls().run(processes.process(host), "Raft.campaign/0", raft::campaign);
         }
@@ -97,7 +104,7 @@ Raft<?, ?, ?> raft = group.member(host);
 
     /** Tells a member to forget its leader. */
     boolean forgetLeader(RaftGroup<?, ?> group, int host) {
-RaftNode node = group.node(host);
+        RaftNode node = group.node(host);
         if (node == null) {
             return false;
         }
@@ -108,11 +115,10 @@ RaftNode node = group.node(host);
 
     /** Asks the member on a host to leave the cluster. */
     boolean leave(int host) {
-if (cluster.runningId(host) == 0 || !operator.mayAskForFewerVoters()) {
+        if (cluster.runningId(host) == 0 || !operator.mayAskForFewerVoters()) {
             return false;
         }
-        operator.onVoterReduction(
-                cluster.leave(host));
+        operator.onVoterReduction(cluster.leave(host));
         return true;
     }
 
@@ -122,23 +128,21 @@ if (cluster.runningId(host) == 0 || !operator.mayAskForFewerVoters()) {
      */
     boolean remove(int host, SplittableRandom random) {
         long id = cluster.runningId(host);
-if (id == 0 || !operator.mayAskForFewerVoters()) {
+        if (id == 0 || !operator.mayAskForFewerVoters()) {
             return false;
         }
-        
-        operator.onVoterReduction(
-                random.nextInt(3) == 0
-                        ? change(MemberChanges.none().remove(id), random)
-                        : askToRemove(id, random));
-return true;
-}
 
-private CompletableFuture<?> askToRemove(long id, SplittableRandom random) {
-int asked = random.nextInt(processes.hosts());
-return cluster.runningId(asked) != 0 && random.nextInt(3) > 0
-? Objects.requireNonNull(cluster.remove(asked, id))
-: askConsole("remove/1", client -> client.remove(id));
-}
+        operator.onVoterReduction(
+                random.nextInt(3) == 0 ? change(MemberChanges.none().remove(id), random) : askToRemove(id, random));
+        return true;
+    }
+
+    private CompletableFuture<?> askToRemove(long id, SplittableRandom random) {
+        int asked = random.nextInt(processes.hosts());
+        return cluster.runningId(asked) != 0 && random.nextInt(3) > 0
+                ? Objects.requireNonNull(cluster.remove(asked, id))
+                : askConsole("remove/1", client -> client.remove(id));
+    }
 
     /** Requests the demotion of the member on a host, even if other members are down or unreachable. */
     boolean demote(int host, SplittableRandom random) {
@@ -223,7 +227,7 @@ return cluster.runningId(asked) != 0 && random.nextInt(3) > 0
         List<ConfChangeSingle> changes = new ArrayList<>();
         for (int host : hosts) {
             long id = cluster.runningId(host);
-if (id == 0) {
+            if (id == 0) {
                 return false;
             }
             addresses.add(processes.address(host));
@@ -234,16 +238,16 @@ if (id == 0) {
             return false;
         }
         if (!cluster.hostedGroups().isEmpty()) {
-MemberChanges all = MemberChanges.none();
-for (int host : hosts.stream().distinct().toList()) {
-all = type == ConfChangeType.ADD_NODE ? all.promote(cluster.id(host)) : all.demote(cluster.id(host));
-}
-MemberChanges asking = all;
-var unused = askConsole("change/1", client -> client.change(asking)).thenRun(() -> done.complete(true));
-return true;
-}
-processes.within(asked, () -> {
-RaftServiceHandler service = processes.network().service(processes.address(asked));
+            MemberChanges all = MemberChanges.none();
+            for (int host : hosts.stream().distinct().toList()) {
+                all = type == ConfChangeType.ADD_NODE ? all.promote(cluster.id(host)) : all.demote(cluster.id(host));
+            }
+            MemberChanges asking = all;
+            var unused = askConsole("change/1", client -> client.change(asking)).thenRun(() -> done.complete(true));
+            return true;
+        }
+        processes.within(asked, () -> {
+            RaftServiceHandler service = processes.network().service(processes.address(asked));
             if (service != null) {
                 service.changeConfig(new ChangeConfigArgs(addresses, changes), new RaftServiceHandler.Reply<>() {
                     @Override

@@ -1,15 +1,11 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
-import dev.coracle.testkit.internal.cluster.HostedGroup;
-import java.util.function.BooleanSupplier;
-import dev.coracle.Raft;
-import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.internal.application.Releases;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.fault.DiskFaults;
 import dev.coracle.testkit.internal.fault.FaultTimer;
@@ -26,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
 
 /**
  * Injects random faults into a cluster and repairs them later, as the seed determines. It avoids faults that no cluster
@@ -45,7 +41,8 @@ public final class Nemesis {
             Fault.EMPTY_FOUNDER,
             Fault.ROTTEN_LOG,
             Fault.ROTTEN_CHECKPOINT,
-            Fault.LOST_CHECKPOINT_FILE, Fault.ROTTEN_GROUP_FILE);
+            Fault.LOST_CHECKPOINT_FILE,
+            Fault.ROTTEN_GROUP_FILE);
 
     /**
      * Sets how often an injected fault is followed by an {@link AvailabilityCheck}: once per this many faults, on
@@ -82,15 +79,14 @@ public final class Nemesis {
 
     private int faultsDrawn;
 
+    private final List<GroupFaults> groups = new ArrayList<>();
 
-private final List<GroupFaults> groups = new ArrayList<>();
+    private final List<GroupFaults> groupsOnDisk;
 
-private final List<GroupFaults> groupsOnDisk;
+    /** The group at which the current fault is aimed. */
+    private GroupFaults focus;
 
-/** The group at which the current fault is aimed. */
-private GroupFaults focus;
-
-private BooleanSupplier declareGroups = () -> false;
+    private BooleanSupplier declareGroups = () -> false;
 
     /**
      * The random number generator for the fault that is being injected. Each fault gets its own generator, so that a
@@ -114,31 +110,34 @@ private BooleanSupplier declareGroups = () -> false;
         this.random = random;
         this.healing = random.split();
         this.plan = plan;
-        
+
         this.operator = operator;
         this.otherClusters = otherClusters;
         this.timer = new FaultTimer(processes);
-        
+
         this.network = new NetworkFaults(processes, timer);
         this.processFaults = new ProcessFaults(processes, timer, clocksJump);
         this.diskFaults = new DiskFaults(processes, timer);
         this.dataLoss = new DataLossFaults(cluster, operator);
-        
+
         this.members = members;
-        this.versions = new VersionFaults(processes, releases, operator, members, targets.get(0).writer(), timer);
+        this.versions = new VersionFaults(
+                processes, releases, operator, members, targets.get(0).writer(), timer);
         targets.forEach(this::add);
-boolean hosts = !cluster.hostedGroups().isEmpty();
-if (hosts) {
-groups.add(new GroupFaults(cluster, targets.get(0), operator, members, network, dataLoss, timer));
-}
-this.groupsOnDisk = groups.stream().filter(group -> group.checkpoints() != null).toList();
-this.focus = groups.get(0);
+        boolean hosts = !cluster.hostedGroups().isEmpty();
+        if (hosts) {
+            groups.add(new GroupFaults(cluster, targets.get(0), operator, members, network, dataLoss, timer));
+        }
+        this.groupsOnDisk =
+                groups.stream().filter(group -> group.checkpoints() != null).toList();
+        this.focus = groups.get(0);
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
             // Enable only a random subset of the kinds of fault in this run. With fewer kinds, each enabled kind occurs
             // more often, so a particular combination of them is more likely to overlap in time.
-            boolean possible = (!groupsOnDisk.isEmpty() || !CheckpointFaults.ALL.contains(fault)) && (hosts || !GroupFaults.OF_HOSTS.contains(fault));
-if (possible && random.nextInt(3) > 0) {
+            boolean possible = (!groupsOnDisk.isEmpty() || !CheckpointFaults.ALL.contains(fault))
+                    && (hosts || !GroupFaults.OF_HOSTS.contains(fault));
+            if (possible && random.nextInt(3) > 0) {
                 chosen.add(fault);
             }
         }
@@ -147,16 +146,16 @@ if (possible && random.nextInt(3) > 0) {
     }
 
     /** Aims later faults at this group too. */
-public void add(Target target) {
-groups.add(new GroupFaults(target.group(), target, operator, members, network, dataLoss, timer));
-}
+    public void add(Target target) {
+        groups.add(new GroupFaults(target.group(), target, operator, members, network, dataLoss, timer));
+    }
 
-/** Sets what {@link Fault#NEW_GROUPS} calls before it restarts the hosts. It returns false if no groups are left to declare. */
-public void setDeclareGroups(BooleanSupplier action) {
-declareGroups = action;
-}
+    /** Sets what {@link Fault#NEW_GROUPS} calls before it restarts the hosts. It returns false if no groups are left to declare. */
+    public void setDeclareGroups(BooleanSupplier action) {
+        declareGroups = action;
+    }
 
-/** Returns, for each kind of fault, how many times it has been injected in this run. */
+    /** Returns, for each kind of fault, how many times it has been injected in this run. */
     public Map<Fault, Integer> done() {
         return done;
     }
@@ -170,8 +169,8 @@ declareGroups = action;
     }
 
     public void begin() {
-CheckpointFaults checkpoints = focus.checkpoints();
-if (checkpoints != null && cluster.hostedGroups().isEmpty()) {
+        CheckpointFaults checkpoints = focus.checkpoints();
+        if (checkpoints != null && cluster.hostedGroups().isEmpty()) {
             checkpoints.begin(random.split());
         }
         if (!faults.isEmpty()) {
@@ -194,7 +193,7 @@ if (checkpoints != null && cluster.hostedGroups().isEmpty()) {
      */
     private int victim() {
         int leader = focus.group().leader();
-return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
+        return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
     }
 
     private void injectNext() {
@@ -205,11 +204,12 @@ return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
         faultRandom = random.split();
         Fault fault = nextFault();
         List<GroupFaults> choice = CheckpointFaults.ALL.contains(fault) ? groupsOnDisk : groups;
-focus = choice.get(choice.size() == 1 ? 0 : faultRandom.nextInt(choice.size()));
-int host = victim();
+        focus = choice.get(choice.size() == 1 ? 0 : faultRandom.nextInt(choice.size()));
+        int host = victim();
         if (plan.hasFault(number) && inject(fault, host)) {
             injectedNumbers.set(number);
-            processes.note("fault " + number + ": " + fault + ", host " + host + (focus.group() instanceof HostedGroup<?, ?> group ? ", " + group.name() : ""));
+            processes.note("fault " + number + ": " + fault + ", host " + host
+                    + (focus.group() instanceof HostedGroup<?, ?> group ? ", " + group.name() : ""));
             done.merge(fault, 1, Integer::sum);
             boolean stillAnswers =
                     fault == Fault.HANGING_MACHINE || fault == Fault.HANGING_DISK || fault == Fault.FULL_DISK;
@@ -408,10 +408,10 @@ int host = victim();
                         && processes.ifUp(host, machine::makeNextCommandThrow);
             case MIXED_VERSIONS -> {
                 versions.inject(host, faultRandom);
-yield true;
-}
-case NEW_GROUPS -> declareGroups.getAsBoolean() && inject(Fault.ROLLING_RESTART, host);
-default -> focus.inject(fault, host, done.getOrDefault(fault, 0), faultRandom);
+                yield true;
+            }
+            case NEW_GROUPS -> declareGroups.getAsBoolean() && inject(Fault.ROLLING_RESTART, host);
+            default -> focus.inject(fault, host, done.getOrDefault(fault, 0), faultRandom);
         };
     }
 
@@ -453,8 +453,8 @@ default -> focus.inject(fault, host, done.getOrDefault(fault, 0), faultRandom);
      */
     private void tearAppend(int host, SplittableRandom faultRandom) {
         LeaderFaults leaders = focus.leaders();
-network.deafen(host);
-if (faultRandom.nextBoolean() || !members.join(1)) {
+        network.deafen(host);
+        if (faultRandom.nextBoolean() || !members.join(1)) {
             members.remove(anyHost(), faultRandom);
         }
         Duration half = Duration.ofNanos(Timing.ELECTION_NANOS / 5 + faultRandom.nextLong(Timing.ELECTION_NANOS));

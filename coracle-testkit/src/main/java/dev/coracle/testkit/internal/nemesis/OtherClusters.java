@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
 import dev.coracle.Member;
@@ -15,7 +14,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;

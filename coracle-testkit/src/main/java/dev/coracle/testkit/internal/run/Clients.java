@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.ClientSession;
 import dev.coracle.Consistency;
 import dev.coracle.Proposer;
@@ -14,9 +13,8 @@ import dev.coracle.testkit.internal.application.Application;
 import dev.coracle.testkit.internal.base.Numbered;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.check.CommandLedger;
-import dev.coracle.testkit.internal.cluster.Cluster;
 import dev.coracle.testkit.internal.cluster.Gateway;
-import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.nemesis.ExtraClients;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
@@ -43,7 +41,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
      * @param groups how many groups have such clients; they rest that many times as long
      */
     record Settings(boolean sessions, boolean leases, Duration timeout, int groups) {
-/**
+        /**
          * How long a client waits for an answer before giving up. A paused or dead member never reports that a request
          * has timed out, so the client needs this limit of its own.
          */
@@ -102,12 +100,12 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     void begin() {
         clients.forEach(Client::rest);
-}
+    }
 
-/** Begins no further requests. */
-void end() {
-left = 0;
-}
+    /** Begins no further requests. */
+    void end() {
+        left = 0;
+    }
 
     /** Tells whether the clients have sent all the requests planned for this run, and no client is still waiting. */
     boolean areDone() {

@@ -1,12 +1,11 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.Raft;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.DiskMachines;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.world.Processes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,7 +50,11 @@ final class FinalCheckpoints {
             steps.recover(untilNanos);
         }
         for (int host = 0; host < processes.hosts(); host++) {
-            while (steps.operator().isMember(host) && cluster.member(host) != null && list(host, MemberFiles.checkpoints(cluster.directory(host))).size() > 1) {
+            while (steps.operator().isMember(host)
+                    && cluster.member(host) != null
+                    && list(host, MemberFiles.checkpoints(cluster.directory(host)))
+                                    .size()
+                            > 1) {
                 boolean secondSnapshot = list(host, MemberFiles.snapshots(cluster.directory(host))).stream()
                                 .filter(DiskMachines::isSnapshot)
                                 .count()

@@ -1,28 +1,21 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.Member;
-import dev.coracle.Raft;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.StoppedMember;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
-import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.world.Processes;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +92,6 @@ abstract class FinalScenarios {
 
     /** Replaces the cluster by one that has the data of one host's directory. */
     abstract void rebuildFromSurvivor(int host) throws IOException, StartException, StorageException;
-
 
     List<Integer> members() {
         List<Integer> members = new ArrayList<>();
@@ -188,8 +180,6 @@ abstract class FinalScenarios {
         }
     }
 
-
-
     /**
      * Cuts the power of all hosts, in preparation for building a new cluster from the data of one member.
      * {@code copied} is the id of that member. Its data may be outdated, so this method also turns off the Raft safety
@@ -201,8 +191,6 @@ abstract class FinalScenarios {
             processes.crash(host);
         }
     }
-
-
 
     List<Member> voters() {
         return operator.members().stream()

@@ -17,24 +17,33 @@ import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+
 /** The application of one hosted group, with its clients and the calls that inspect it. */
 final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final HostedGroup<Numbered<C>, Numbered<R>> group;
     private final Workload<C, R, S> workload;
-    
+
     private final Application<C, R, S> application;
     private final Clients<C, R, S> clients;
     private final Inspections<C, R> inspections;
     private final int groups;
 
     /** What all groups of a run have in common. */
-    record Shared(HostCluster cluster, Releases releases, HostGateways gateways, Clients.Settings settings, int actions) {}
+    record Shared(
+            HostCluster cluster, Releases releases, HostGateways gateways, Clients.Settings settings, int actions) {}
 
-    GroupLoad(Shared shared, String name, boolean onDisk, Workload<C, R, S> workload, Plan plan, SplittableRandom random) {
+    GroupLoad(
+            Shared shared,
+            String name,
+            boolean onDisk,
+            Workload<C, R, S> workload,
+            Plan plan,
+            SplittableRandom random) {
         Processes processes = shared.cluster.processes();
         this.workload = workload;
         this.groups = shared.settings.groups();
-        CommandLedger ledger = new CommandLedger((invariant, text) -> processes.violated(invariant, name + ": " + text));
+        CommandLedger ledger =
+                new CommandLedger((invariant, text) -> processes.violated(invariant, name + ": " + text));
         application = new Application<>(workload, ledger, shared.releases, random.split());
         group = shared.cluster.newGroup(name, application.commands(), application.results());
         group.machineChecker().diagnoseSnapshots();
@@ -63,7 +72,6 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
     Application<C, R, S> application() {
         return application;
     }
-
 
     Clients<C, R, S> clients() {
         return clients;
@@ -95,7 +103,11 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
         try {
             RunSteps.requireLinearizable(model, clients.history());
         } catch (Violation e) {
-            throw new Violation(e.invariant(), group.name() + ": " + e.getMessage(), e, e.picture().orElse(null));
+            throw new Violation(
+                    e.invariant(),
+                    group.name() + ": " + e.getMessage(),
+                    e,
+                    e.picture().orElse(null));
         }
     }
 }

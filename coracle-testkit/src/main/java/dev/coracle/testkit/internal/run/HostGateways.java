@@ -19,6 +19,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+
 /** Opens the ways to a hosted group that do not begin at one of its replicas. A shard is reached by one of its keys. */
 final class HostGateways {
     private final HostCluster cluster;
@@ -39,16 +40,22 @@ final class HostGateways {
     }
 
     @SuppressWarnings("unchecked") // The group's type has these commands and results.
-    private <C, R extends @Nullable Object> Gateway<C, R> throughHost(String group, int host, Duration timeout, SplittableRandom random) {
+    private <C, R extends @Nullable Object> Gateway<C, R> throughHost(
+            String group, int host, Duration timeout, SplittableRandom random) {
         RaftHostProcess process = Objects.requireNonNull(cluster.process(host));
         RaftHost started = Objects.requireNonNull(process.host());
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) process.type(group);
-        RaftClient<C, R> client = choose("RaftHost", group, random, () -> started.client(group, type), set -> started.shards(set, type));
+        RaftClient<C, R> client =
+                choose("RaftHost", group, random, () -> started.client(group, type), set -> started.shards(set, type));
         return new Gateway.Remote<>(cluster.calls(), process.process(), client, timeout, random);
     }
 
     private <C, R extends @Nullable Object> RaftClient<C, R> choose(
-            String owner, String group, SplittableRandom random, Supplier<RaftClient<C, R>> byName, Function<String, Shards<C, R>> sets) {
+            String owner,
+            String group,
+            SplittableRandom random,
+            Supplier<RaftClient<C, R>> byName,
+            Function<String, Shards<C, R>> sets) {
         int slash = group.indexOf('/');
         if (slash < 0 || random.nextInt(4) == 0) {
             cluster.calls().note(owner + ".client/2");
@@ -63,7 +70,9 @@ final class HostGateways {
             long number = random.nextLong();
             String text = "clé " + number;
             int form = random.nextInt(3);
-            byte[] bytes = form == 0 ? text.getBytes(StandardCharsets.UTF_8) : ByteBuffer.allocate(Long.BYTES).putLong(number).array();
+            byte[] bytes = form == 0
+                    ? text.getBytes(StandardCharsets.UTF_8)
+                    : ByteBuffer.allocate(Long.BYTES).putLong(number).array();
             CRC32C checksum = new CRC32C();
             checksum.update(bytes);
             if (checksum.getValue() % count == index) {

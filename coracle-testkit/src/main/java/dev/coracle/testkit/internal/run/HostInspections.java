@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+
 /** At random times, makes the calls of {@link RaftHost} that concern the whole host, and checks the result of each. */
 final class HostInspections {
     private static final long MEAN_PAUSE_NANOS = Timing.ELECTION_NANOS;
@@ -54,26 +55,50 @@ final class HostInspections {
             return;
         }
         SimProcess process = processes.process(number);
-        HostedGroup<?, ?> group = cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
+        HostedGroup<?, ?> group =
+                cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
         switch (random.nextInt(7)) {
-            case 0 -> calls.run(process, "RaftHost.status/0", () -> host.status().groups().forEach(status -> checkStatus(number, status)));
-            case 1 -> calls.run(process, "RaftHost.status/1", () -> host.status(group.name()).ifPresent(status -> checkStatus(number, status)));
-            case 2 -> check(cluster.call(number, "RaftHost.memberStatus/0", host::memberStatus), status -> require(
-                    Invariant.ELECTION_SAFETY,
-                    status.leader() == RawNode.NONE || cluster.raftChecker().mayHaveLed(status.leader(), status.term()),
-                    "a status names a wrong leader of the hosts: " + status));
+            case 0 ->
+                calls.run(
+                        process,
+                        "RaftHost.status/0",
+                        () -> host.status().groups().forEach(status -> checkStatus(number, status)));
+            case 1 ->
+                calls.run(
+                        process,
+                        "RaftHost.status/1",
+                        () -> host.status(group.name()).ifPresent(status -> checkStatus(number, status)));
+            case 2 ->
+                check(
+                        cluster.call(number, "RaftHost.memberStatus/0", host::memberStatus),
+                        status -> require(
+                                Invariant.ELECTION_SAFETY,
+                                status.leader() == RawNode.NONE
+                                        || cluster.raftChecker().mayHaveLed(status.leader(), status.term()),
+                                "a status names a wrong leader of the hosts: " + status));
             case 3 -> {
                 Duration timeout = Duration.ofMillis(random.nextInt(1, 1_000));
-                check(calls.make(process, "RaftHost.awaitLeaders/1", timeout, () -> host.awaitLeaders(timeout)), nothing -> checkLeaders(number));
+                check(
+                        calls.make(process, "RaftHost.awaitLeaders/1", timeout, () -> host.awaitLeaders(timeout)),
+                        nothing -> checkLeaders(number));
             }
-            case 4 -> check(cluster.call(number, "RaftHost.balanceLeaders/0", host::balanceLeaders), moved -> require(
-                    Invariant.LEADERS_SPREAD,
-                    moved >= 0 && moved <= cluster.hostedGroups().size(),
-                    "host " + number + " claims to have moved " + moved + " leaders"));
+            case 4 ->
+                check(
+                        cluster.call(number, "RaftHost.balanceLeaders/0", host::balanceLeaders),
+                        moved -> require(
+                                Invariant.LEADERS_SPREAD,
+                                moved >= 0 && moved <= cluster.hostedGroups().size(),
+                                "host " + number + " claims to have moved " + moved + " leaders"));
             case 5 -> {
                 // The operator restarts the replicas that have stopped. This one may be running.
                 if (group.member(number) != null) {
-                    check(calls.make(process, "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> host.restart(group.name())), nothing -> {});
+                    check(
+                            calls.make(
+                                    process,
+                                    "RaftHost.restart/1",
+                                    Timing.RECOVERY_LIMIT,
+                                    () -> host.restart(group.name())),
+                            nothing -> {});
                 }
             }
             default -> checkIdentity(number, host);
@@ -102,7 +127,9 @@ final class HostInspections {
                 "host " + host + " names a wrong leader in " + status);
         require(
                 Invariant.OWN_INVARIANTS,
-                status.applied() <= status.commit() && (status.state() != GroupStatus.State.STOPPED || status.problem().isPresent()),
+                status.applied() <= status.commit()
+                        && (status.state() != GroupStatus.State.STOPPED
+                                || status.problem().isPresent()),
                 "host " + host + " contradicts itself in " + status);
     }
 

@@ -33,6 +33,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+
 /** Runs one seed with hosts. Each group and each shard has its own {@link Workload}, clients and checkers. */
 public final class HostRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
     /** The number of client actions, which the groups share. */
@@ -73,15 +74,18 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         int heartbeatTicks = 1 + random.nextInt(3);
         int segmentBytes = 8_192 << random.nextInt(3);
         Duration timeout = WorkloadRun.TIMEOUTS.get(random.nextInt(WorkloadRun.TIMEOUTS.size()));
-        Clients.Settings settings = new Clients.Settings(random.nextBoolean(), random.nextBoolean(), timeout, firstGroups);
+        Clients.Settings settings =
+                new Clients.Settings(random.nextBoolean(), random.nextBoolean(), timeout, firstGroups);
         processes = new Processes(random.nextLong());
         if (options.diary() != null) {
             processes.setDiary(options.diary());
         }
         Releases releases = new Releases(processes::violated);
-        cluster = new HostCluster(processes, (host, builder) -> builder.heartbeatTicks(heartbeatTicks)
-                .segmentBytes(segmentBytes)
-                .applicationVersion(releases.install(host)));
+        cluster = new HostCluster(
+                processes,
+                (host, builder) -> builder.heartbeatTicks(heartbeatTicks)
+                        .segmentBytes(segmentBytes)
+                        .applicationVersion(releases.install(host)));
         HostGateways gateways = new HostGateways(cluster);
         shared = new GroupLoad.Shared(cluster, releases, gateways, settings, actionsPerGroup);
         declare("orders", 0, random.nextInt(3) == 0 && mayUseDisk);
@@ -115,11 +119,18 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             applications.put(group, load.application());
         }
         shared.gateways().onShards(name, shards);
-        cluster.declare(name, shards, host -> Application.type(
-                        name, host, applications, group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
-                .snapshotEntries(snapshotEntries)
-                .catchUpEntries(catchUpEntries)
-                .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES));
+        cluster.declare(
+                name,
+                shards,
+                host -> Application.type(
+                                name,
+                                host,
+                                applications,
+                                group -> Objects.requireNonNull(declared.get(group))
+                                        .newMachine(host))
+                        .snapshotEntries(snapshotEntries)
+                        .catchUpEntries(catchUpEntries)
+                        .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES));
     }
 
     private boolean declareLater() {
@@ -158,11 +169,17 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             processes.run(RunSteps.STEP);
         }
         loads.forEach(GroupLoad::requireLinearizable);
-        return steps.report(seed, nemesis.done(), loads.stream().<History<?, ?>>map(load -> load.clients().history()).toList());
+        return steps.report(
+                seed,
+                nemesis.done(),
+                loads.stream()
+                        .<History<?, ?>>map(load -> load.clients().history())
+                        .toList());
     }
 
     private void runFaults() {
-        if (!processes.runUntil(() -> loads.stream().allMatch(load -> load.group().leader() >= 0), Timing.RECOVERY_LIMIT)) {
+        if (!processes.runUntil(
+                () -> loads.stream().allMatch(load -> load.group().leader() >= 0), Timing.RECOVERY_LIMIT)) {
             throw new Violation(Invariant.RECOVERY, "a group has no first leader: " + cluster, null);
         }
         loads.forEach(GroupLoad::begin);
@@ -190,7 +207,11 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
 
     private boolean canBeReadEverywhere() {
         List<Integer> voters = operator.voters();
-        return !voters.isEmpty() && voters.stream().allMatch(host -> host >= 0 && loads.stream().allMatch(load -> load.clients().askLastQueries(host)));
+        return !voters.isEmpty()
+                && voters.stream()
+                        .allMatch(host -> host >= 0
+                                && loads.stream()
+                                        .allMatch(load -> load.clients().askLastQueries(host)));
     }
 
     /** Asks each host to balance its leaders until the hosts lead equally many groups. */
@@ -199,16 +220,22 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         while (true) {
             steps.recover(untilNanos + Timing.RECOVERY_LIMIT.toNanos());
             IntSummaryStatistics led = operator.voters().stream()
-                    .mapToInt(host -> (int) loads.stream().filter(load -> load.group().leader() == host).count())
+                    .mapToInt(host -> (int) loads.stream()
+                            .filter(load -> load.group().leader() == host)
+                            .count())
                     .summaryStatistics();
             if (led.getMax() - led.getMin() <= 1) {
                 return;
             }
             if (processes.time().toNanos() >= untilNanos) {
-                throw new Violation(Invariant.LEADERS_SPREAD, "the hosts lead " + led.getMin() + " to " + led.getMax() + " groups: " + cluster, null);
+                throw new Violation(
+                        Invariant.LEADERS_SPREAD,
+                        "the hosts lead " + led.getMin() + " to " + led.getMax() + " groups: " + cluster,
+                        null);
             }
             for (int host : operator.voters()) {
-                var unused = cluster.call(host, "RaftHost.balanceLeaders/0", Objects.requireNonNull(cluster.host(host))::balanceLeaders);
+                var unused = cluster.call(
+                        host, "RaftHost.balanceLeaders/0", Objects.requireNonNull(cluster.host(host))::balanceLeaders);
             }
             processes.run(RunSteps.STEP);
         }

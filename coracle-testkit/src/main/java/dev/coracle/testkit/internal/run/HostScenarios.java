@@ -3,6 +3,7 @@ package dev.coracle.testkit.internal.run;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.Operator;
 import java.util.SplittableRandom;
+
 /** The final scenarios for hosts. */
 final class HostScenarios extends FinalScenarios {
     private final HostCluster cluster;

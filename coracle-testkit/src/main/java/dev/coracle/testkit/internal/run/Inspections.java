@@ -1,7 +1,5 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import java.util.Objects;
 import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
@@ -17,7 +15,7 @@ import dev.coracle.testkit.internal.base.Numbered;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.check.CallTracker;
 import dev.coracle.testkit.internal.check.CommandLedger;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.nemesis.OtherClusters;
 import dev.coracle.testkit.internal.world.Processes;
@@ -25,6 +23,7 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -62,9 +61,10 @@ final class Inspections<C, R extends @Nullable Object> {
     private final Processes processes;
     private final Application<C, R, ?> application;
     private final CommandLedger ledger;
-    
-/** Null for a hosted group, because a {@link ClusterClient} addresses the cluster of hosts. */
-private final @Nullable RemoteClient<ClusterClient> console;
+
+    /** Null for a hosted group, because a {@link ClusterClient} addresses the cluster of hosts. */
+    private final @Nullable RemoteClient<ClusterClient> console;
+
     private final CallTracker calls;
     private final SplittableRandom random;
     private boolean over;
@@ -72,7 +72,8 @@ private final @Nullable RemoteClient<ClusterClient> console;
     Inspections(
             RaftGroup<Numbered<C>, Numbered<R>> cluster,
             Application<C, R, ?> application,
-            CommandLedger ledger, @Nullable RemoteClient<ClusterClient> console,
+            CommandLedger ledger,
+            @Nullable RemoteClient<ClusterClient> console,
             SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -84,12 +85,12 @@ private final @Nullable RemoteClient<ClusterClient> console;
     }
 
     /** Begins the calls. The more groups are inspected, the fewer each gets. */
-void begin(int groups) {
+    void begin(int groups) {
         processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS * groups)), () -> {
             if (!over) {
                 inspect(random.nextInt(processes.hosts()));
                 begin(groups);
-}
+            }
         });
     }
 
@@ -131,15 +132,23 @@ void begin(int groups) {
         }
         SimProcess process = processes.process(host);
         int call = random.nextInt(11);
-switch (console == null && (call == 3 || call == 4) ? 2 : call) {
+        switch (console == null && (call == 3 || call == 4) ? 2 : call) {
             case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
             case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
             case 2 -> check(calls.make(process, "Raft.reports/0", REPORT_TIMEOUT, raft::reports), this::checkReports);
             case 3 ->
-                check(remotely("ClusterClient.status/0", REPORT_TIMEOUT, console().get()::status), this::checkReports);
+                check(
+                        remotely(
+                                "ClusterClient.status/0",
+                                REPORT_TIMEOUT,
+                                console().get()::status),
+                        this::checkReports);
             case 4 ->
                 check(
-                        remotely("ClusterClient.members/0", REPORT_TIMEOUT, console().get()::members),
+                        remotely(
+                                "ClusterClient.members/0",
+                                REPORT_TIMEOUT,
+                                console().get()::members),
                         members -> members.forEach(this::checkMember));
             case 5 -> check(calls.make(process, "Raft.awaitLeader/0", REQUEST, raft::awaitLeader), this::checkMember);
             case 6 -> write(host, index -> readAt(random.nextInt(processes.hosts()), index));
@@ -158,9 +167,10 @@ switch (console == null && (call == 3 || call == 4) ? 2 : call) {
 
     private void verify(SimProcess process, Raft<?, ?, ?> raft) {
         ClusterClient client = client();
-Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
+        Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
         long acknowledged = ledger.acknowledgedIndex();
-        CompletableFuture<Verification> call = client == null || random.nextBoolean() ? calls.make(process, "Raft.verify/1", timeout, () -> raft.verify(timeout))
+        CompletableFuture<Verification> call = client == null || random.nextBoolean()
+                ? calls.make(process, "Raft.verify/1", timeout, () -> raft.verify(timeout))
                 : remotely("ClusterClient.verify/1", timeout, () -> client.verify(timeout));
         check(call, result -> {
             processes.note(
@@ -200,7 +210,11 @@ Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
         int way = client == null ? 2 * random.nextInt(2) : random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {
             case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
-            case 1 -> remotely("ClusterClient.snapshot/1", SAVE_TIMEOUT, () -> Objects.requireNonNull(client).snapshot(member));
+            case 1 ->
+                remotely(
+                        "ClusterClient.snapshot/1",
+                        SAVE_TIMEOUT,
+                        () -> Objects.requireNonNull(client).snapshot(member));
             case 2 ->
                 calls.block(process, "Raft.backup/1", SAVE_TIMEOUT, () -> {
                     raft.backup(out);
@@ -295,14 +309,14 @@ Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
     }
 
     private RemoteClient<ClusterClient> console() {
-return Objects.requireNonNull(console);
-}
+        return Objects.requireNonNull(console);
+    }
 
-private @Nullable ClusterClient client() {
-return console == null ? null : console.get();
-}
+    private @Nullable ClusterClient client() {
+        return console == null ? null : console.get();
+    }
 
-private <T> CompletableFuture<T> remotely(String name, Duration timeout, Supplier<CompletableFuture<T>> call) {
+    private <T> CompletableFuture<T> remotely(String name, Duration timeout, Supplier<CompletableFuture<T>> call) {
         return console().track(calls.make(console().process(), name, timeout, call));
     }
 

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+
 /** The final scenarios for single members. */
 final class MemberScenarios extends FinalScenarios {
     private final Cluster<?, ?> cluster;
@@ -133,5 +134,4 @@ final class MemberScenarios extends FinalScenarios {
         cluster.startJoining(joiner, List.of(first), 0);
         return joiner;
     }
-
 }

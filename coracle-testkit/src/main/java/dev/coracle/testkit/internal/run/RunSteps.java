@@ -1,8 +1,5 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.cluster.Deployment;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import java.util.stream.Stream;
 import dev.coracle.ClusterClient;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
@@ -18,14 +15,16 @@ import dev.coracle.testkit.history.Outcome;
 import dev.coracle.testkit.history.Verdict;
 import dev.coracle.testkit.internal.application.DiskMachines;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,14 +109,15 @@ final class RunSteps {
     }
 
     void compareStates() {
-groups().forEach(this::compareStates);
-}
+        groups().forEach(this::compareStates);
+    }
 
-private List<RaftGroup<?, ?>> groups() {
-return Stream.<RaftGroup<?, ?>>concat(Stream.of(cluster), cluster.hostedGroups().stream()).toList();
-}
+    private List<RaftGroup<?, ?>> groups() {
+        return Stream.<RaftGroup<?, ?>>concat(Stream.of(cluster), cluster.hostedGroups().stream())
+                .toList();
+    }
 
-private void compareStates(RaftGroup<?, ?> group) {
+    private void compareStates(RaftGroup<?, ?> group) {
         for (int host = 0; host < processes.hosts(); host++) {
             var machine = group.machine(host);
             if (group.member(host) != null && machine != null) {
@@ -148,10 +148,17 @@ private void compareStates(RaftGroup<?, ?> group) {
                 faults,
                 operations,
                 done,
-                groups().stream().mapToLong(group -> group.machineChecker().applied()).sum(),
-groups().stream().mapToLong(group -> group.machineChecker().restored()).sum(),
+                groups().stream()
+                        .mapToLong(group -> group.machineChecker().applied())
+                        .sum(),
+                groups().stream()
+                        .mapToLong(group -> group.machineChecker().restored())
+                        .sum(),
                 processes.network().lost(),
-                groups().stream().flatMap(group -> group.diskMachines().stream()).map(DiskMachines::counts).reduce(SeedReport.Checkpoints.NONE, SeedReport.Checkpoints::plus));
+                groups().stream()
+                        .flatMap(group -> group.diskMachines().stream())
+                        .map(DiskMachines::counts)
+                        .reduce(SeedReport.Checkpoints.NONE, SeedReport.Checkpoints::plus));
     }
 
     static <I, O extends @Nullable Object> void requireLinearizable(Model<?, I, O> model, History<I, O> history) {

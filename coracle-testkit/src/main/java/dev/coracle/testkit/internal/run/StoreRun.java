@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.node.NodeView;
@@ -24,6 +23,7 @@ import dev.coracle.testkit.internal.nemesis.HolderFaults;
 import dev.coracle.testkit.internal.nemesis.MemberFaults;
 import dev.coracle.testkit.internal.nemesis.Nemesis;
 import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.testkit.internal.store.MapModel;
 import dev.coracle.testkit.internal.store.UserContext;
 import dev.coracle.testkit.internal.store.Users;

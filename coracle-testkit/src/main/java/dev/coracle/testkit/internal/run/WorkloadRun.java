@@ -1,7 +1,5 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.cluster.Gateway;
-import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.RaftClient;
@@ -19,11 +17,13 @@ import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.check.CommandLedger;
 import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Gateway;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.nemesis.MemberFaults;
 import dev.coracle.testkit.internal.nemesis.Nemesis;
 import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
@@ -114,8 +114,16 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         SplittableRandom faultRandom = random.split();
         var remote = remoteClient(application, releases);
         RemoteClient<ClusterClient> console = steps.openConsole();
-        clients =
-                new Clients<>(cluster, application, ledger, (host, limit, draws) -> new Gateway.Remote<>(cluster.calls(), remote, remote.get(), limit, draws), workload, random.split(), actions, plan, settings);
+        clients = new Clients<>(
+                cluster,
+                application,
+                ledger,
+                (host, limit, draws) -> new Gateway.Remote<>(cluster.calls(), remote, remote.get(), limit, draws),
+                workload,
+                random.split(),
+                actions,
+                plan,
+                settings);
         inspections = new Inspections<>(cluster, application, ledger, console, random.split());
         OtherClusters others = new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
             remote.discardIfUnanswered();
@@ -126,7 +134,9 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                 faultRandom,
                 operator,
                 options.faults(),
-                plan, List.of(new Target(cluster, clients, inspections::write)), new MemberFaults(cluster, operator, console),
+                plan,
+                List.of(new Target(cluster, clients, inspections::write)),
+                new MemberFaults(cluster, operator, console),
                 others,
                 releases,
                 !settings.leases());

@@ -262,7 +262,7 @@ final class Endpoint {
     private void deliver(long group, List<Message> messages) {
         GroupNetwork receiver = groups.get(group);
         if (receiver != null && (group != 0 || !network.isRootSilenced())) {
-long own = receiver.identity().memberId();
+            long own = receiver.identity().memberId();
             receiver.offer(
                     messages.stream().filter(message -> message.to() == own).toList());
         }

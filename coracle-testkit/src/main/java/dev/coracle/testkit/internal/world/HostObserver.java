@@ -4,6 +4,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.node.RaftNode;
 import org.jspecify.annotations.Nullable;
+
 /** Learns of the replicas that a host starts. */
 public interface HostObserver {
     /** Called with a replica's new state machine. Returns what the replica is to apply its commands to. */

@@ -1,7 +1,5 @@
 package dev.coracle.testkit.internal.world;
 
-import java.util.HashMap;
-import java.util.Map;
 import dev.coracle.Caller;
 import dev.coracle.Heap;
 import dev.coracle.Network;
@@ -20,7 +18,9 @@ import io.grpc.ChannelCredentials;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -59,9 +59,9 @@ public final class SimProcess {
     private final World world;
     private final Consumer<SimProcess> afterTurn;
     private final Consumer<BooleanSupplier> passTime;
-private final Map<Long, SimulatedNetwork.Observer> observers = new HashMap<>();
-private @Nullable RaftNode node;
-private @Nullable HostObserver hostObserver;
+    private final Map<Long, SimulatedNetwork.Observer> observers = new HashMap<>();
+    private @Nullable RaftNode node;
+    private @Nullable HostObserver hostObserver;
     private Heap heap = Heap.UNKNOWN;
     private boolean ended;
     private long pausedUntilNanos;
@@ -143,20 +143,19 @@ private @Nullable HostObserver hostObserver;
         return node;
     }
 
-
     /** Lets this process run a host, whose replicas it reports to {@code observer}. */
-public void setHostObserver(HostObserver observer) {
-hostObserver = observer;
-}
+    public void setHostObserver(HostObserver observer) {
+        hostObserver = observer;
+    }
 
-/** Gives an agent of a host's pools a thread, and returns what ends that thread. */
-Runnable startAgent(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
-AgentTurns turns = new AgentTurns(agent, clock, restNanos, onError);
-turns.lateNanos = THREAD_NANOS;
-return () -> turns.stopped = true;
-}
+    /** Gives an agent of a host's pools a thread, and returns what ends that thread. */
+    Runnable startAgent(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
+        AgentTurns turns = new AgentTurns(agent, clock, restNanos, onError);
+        turns.lateNanos = THREAD_NANOS;
+        return () -> turns.stopped = true;
+    }
 
-/** Sets who sees what this process sends in a group, instead of the network's observer. */
+    /** Sets who sees what this process sends in a group, instead of the network's observer. */
     public void observe(long group, SimulatedNetwork.Observer observer) {
         observers.put(group, observer);
     }
@@ -354,10 +353,10 @@ return () -> turns.stopped = true;
         private long plan;
         private boolean stopped;
 
-/** How much later than requested a timer fires. Otherwise an agent on a slow clock would wake again and again. */
-private long lateNanos;
+        /** How much later than requested a timer fires. Otherwise an agent on a slow clock would wake again and again. */
+        private long lateNanos;
 
-AgentTurns(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
+        AgentTurns(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
             this.agent = agent;
             this.clock = clock;
             this.restNanos = restNanos;
@@ -442,15 +441,15 @@ AgentTurns(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError
         }
 
         @Override
-public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
-if (hostObserver == null) {
-return World.Threads.super.share(name, clock, onError);
-}
-return new SimulatedPools(SimProcess.this, clock, onError, hostObserver);
-}
+        public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
+            if (hostObserver == null) {
+                return World.Threads.super.share(name, clock, onError);
+            }
+            return new SimulatedPools(SimProcess.this, clock, onError, hostObserver);
+        }
 
-@Override
-public World.Worker worker(String name) {
+        @Override
+        public World.Worker worker(String name) {
             return new SimulatedWorker();
         }
 

@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.world;
 
-import java.util.Objects;
 import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
@@ -14,6 +13,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +48,6 @@ public final class SimulatedNetwork {
         /** Called when the transfer of a snapshot has succeeded or failed. */
         default void onSnapshot(Message.InstallSnapshot message, boolean failed) {}
     }
-
 
     private static final long MIN_DELAY_NANOS = 30_000;
     private static final int REMEMBERED_FRAMES = 64;
@@ -91,7 +90,7 @@ public final class SimulatedNetwork {
     private Conditions conditions = new Conditions();
     private long trace = 0xcbf29ce484222325L;
     private long lostFrames;
-private boolean rootSilenced;
+    private boolean rootSilenced;
 
     SimulatedNetwork(EventQueue events, SplittableRandom random) {
         this.events = events;
@@ -100,9 +99,8 @@ private boolean rootSilenced;
     }
 
     public void setObserver(Observer newObserver) {
-observer = newObserver;
+        observer = newObserver;
     }
-
 
     Observer observer(SimProcess process, long group) {
         return Objects.requireNonNullElse(process.observer(group), observer);
@@ -114,13 +112,13 @@ observer = newObserver;
 
     /** Restores the normal conditions and the normal speed of every link. Links that are cut stay cut. */
     public void recover() {
-resetConditions();
+        resetConditions();
         forEachLink(link -> link.slowNanos = 0);
     }
 
     /** Ends the network-wide faults by restoring the default {@link Conditions}. Cut or slowed links stay that way. */
     public void resetConditions() {
-rootSilenced = false;
+        rootSilenced = false;
         conditions = new Conditions();
     }
 

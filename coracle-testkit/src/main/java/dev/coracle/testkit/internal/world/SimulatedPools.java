@@ -7,6 +7,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.host.HostAgents;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -15,7 +16,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import dev.coracle.node.host.HostAgents;
 
 /**
  * A host's pools. The round of all event loops and the one sync of all writers are the product's {@link HostAgents}, each on one
@@ -42,8 +42,8 @@ final class SimulatedPools implements World.Pools {
     }
 
     @Override
-    public void start(LogStore log,  Runnable flush) {
-        HostAgents agents = new HostAgents(log,  flush, clock, onError);
+    public void start(LogStore log, Runnable flush) {
+        HostAgents agents = new HostAgents(log, flush, clock, onError);
         shared = agents;
         threads = List.of(
                 process.startAgent(agents.loops(), clock, NO_IDLE_TURNS, onError),
@@ -57,7 +57,8 @@ final class SimulatedPools implements World.Pools {
     }
 
     @Override
-    public <C, R extends @Nullable Object> StateMachine<C, R> observe(World.Replica replica, StateMachine<C, R> machine) {
+    public <C, R extends @Nullable Object> StateMachine<C, R> observe(
+            World.Replica replica, StateMachine<C, R> machine) {
         return observer.onMachine(replica, machine);
     }
 
