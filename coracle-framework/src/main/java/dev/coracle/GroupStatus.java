@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param commit the last index that the replica knows to be committed; 0 unless it runs
  * @param applied the last index that the replica has applied; 0 unless it runs
  * @param voters the ids of the hosts whose replicas vote, ascending; empty unless the replica runs
- * @param toleratedFailures how many more voters may fail, as far as this host knows; negative if the majority is lost
+ * @param toleratedFailures on the leader, how many more voters may fail before commits stop; otherwise -1
  * @param problem why the replica does not run, and what to do
  */
 public record GroupStatus(
@@ -36,7 +36,7 @@ public record GroupStatus(
         STARTING,
         /** It takes part in its group. */
         RUNNING,
-        /** It was closed, has failed, or its host does not declare the group. */
+        /** It was closed, has failed, or its host does not have the group's type. */
         STOPPED
     }
 

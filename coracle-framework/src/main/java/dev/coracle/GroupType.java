@@ -38,7 +38,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * Creates a type with the default settings.
      *
      * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit; the same on all hosts and clients
-     * @param machines gets a group's name and returns a new, empty machine; called for each start of a replica
+     * @param machines gets a group's name and returns a new, empty machine; called for each start of a replica. A
+     *     host's start also calls it for the first group of each declaration, and fails if it throws
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(
             String name, Function<String, ? extends S> machines, Codec<C> commands, Codec<R> results) {

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
  *
  * @param id the host's id
  * @param hosts all hosts, ascending by id, with their roles in the cluster of hosts
- * @param groups the declared and the recorded groups
+ * @param groups the declared and the recorded groups, in the order of their names
  */
 public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) {
     /** Copies the lists. */
@@ -32,9 +32,9 @@ public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) 
         return count(group -> group.state() == GroupStatus.State.STOPPED);
     }
 
-    /** How many groups with a running replica would lose their majority with one more voter, or have lost it. */
+    /** How many of the groups that this host leads would lose their majority with one more voter. */
     public int toleratingNoFailure() {
-        return count(group -> group.state() == GroupStatus.State.RUNNING && group.toleratedFailures() <= 0);
+        return count(group -> group.toleratedFailures() == 0);
     }
 
     private int count(Predicate<GroupStatus> condition) {

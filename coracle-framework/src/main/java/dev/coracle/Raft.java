@@ -7,6 +7,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.hosted.ReplicaCalls;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.LeaveJointTask;
 import dev.coracle.internal.membership.RemoveTask;
@@ -66,8 +67,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     private final PendingRequests requests;
     private final CommandSender<C, R> commands;
 
-    Raft(Settings<C, R, S> settings, GroupEngine<C, R, S> engine) {
-        this.settings = settings;
+    /** Whether a {@link RaftHost} decides the members. */
+    private final boolean hosted;
+
+    Raft(GroupEngine<C, R, S> engine, boolean hosted) {
+        this.hosted = hosted;
+        this.settings = engine.settings();
         this.engine = engine;
         this.requests = engine.requests();
         this.commands = engine.commands();
@@ -411,8 +416,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * is marked, so that it does not start again unless by {@link RaftBuilder#join}. The last voter cannot leave.
      */
     public CompletableFuture<@Nullable Void> leave() {
-        return requests.withoutResult(
-                reply -> engine.departure().leave(requests.deadline(settings.requestTimeout), reply));
+        return hosted
+                ? refuseChange()
+                : requests.withoutResult(
+                        reply -> engine.departure().leave(requests.deadline(settings.requestTimeout), reply));
     }
 
     /**
@@ -420,6 +427,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * is the same as {@link #leave}. The rules of {@link #change} apply.
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
+        if (hosted) {
+            return refuseChange();
+        }
         return id == engine.node().id() ? leave() : requests.sendVoid(new RemoveTask(id));
     }
 
@@ -432,7 +442,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if there is nothing to change
      */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
-        return requests.sendVoid(changes.task());
+        return hosted ? refuseChange() : requests.sendVoid(changes.task());
+    }
+
+    private CompletableFuture<@Nullable Void> refuseChange() {
+        return requests.withoutResult(reply -> reply.failed(Replies.refused(ReplicaCalls.MEMBERS_FOLLOW_HOSTS)));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.host.HostEngine;
+import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.world.RealThreads;
@@ -649,9 +650,14 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // It must not adopt the dialect of a cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        Raft<C, R, S> started =
-                new Raft<>(checked, HostEngine.start(checked, world).root());
-        if (!checked.daemonThreads && world.threads() instanceof RealThreads) {
+        return running(HostEngine.start(checked, world).root(), world);
+    }
+
+    /** Wraps a root group that has started, and keeps the process alive for it if its settings say so. */
+    static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> running(
+            GroupEngine<C, R, S> root, World world) {
+        Raft<C, R, S> started = new Raft<>(root, false);
+        if (!root.settings().daemonThreads && world.threads() instanceof RealThreads) {
             // One thread that is no daemon keeps the process; those that work need not be changed for it.
             world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
         }

@@ -1,9 +1,17 @@
 package dev.coracle;
 
+import dev.coracle.internal.host.Declarations;
+import dev.coracle.internal.host.RunningHost;
+import dev.coracle.internal.hosted.LocalClient;
+import dev.coracle.internal.hosted.ReplicaSlot;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.request.PendingRequests;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +32,19 @@ import org.jspecify.annotations.Nullable;
  * StateMachine#apply} may not wait for a request to any group of its host: that throws {@link IllegalStateException}.
  */
 public final class RaftHost implements AutoCloseable {
-    RaftHost() {}
+    private final RunningHost host;
+    private final Raft<?, ?, ?> root;
+    private final Declarations declarations;
+
+    // Each is created at its first use, and found by its name.
+    private final Map<String, RaftClient<?, ?>> clients = new ConcurrentHashMap<>();
+    private final Map<String, Shards<?, ?>> shards = new ConcurrentHashMap<>();
+
+    RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations) {
+        this.host = host;
+        this.root = root;
+        this.declarations = declarations;
+    }
 
     /** Begins to configure a host. */
     public static RaftHostBuilder builder() {
@@ -35,10 +55,21 @@ public final class RaftHost implements AutoCloseable {
      * A client of one group, which may be a shard. It uses this host's replica while that runs, and other hosts otherwise. It
      * ends with the host; closing it has no effect.
      *
-     * @throws IllegalArgumentException if this host has not declared the group with this type
+     * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
      */
+    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
-        throw new UnsupportedOperationException();
+        ReplicaSlot slot = slot(name, type);
+        return (RaftClient<C, R>) clients.computeIfAbsent(name, absent -> {
+            LocalClient client = host.replicas().newClient(slot, type.settings());
+            return new RaftClient<>(
+                    type.settings(),
+                    client.requests(),
+                    client.gate(),
+                    client::nonce,
+                    () -> CompletableFuture.completedFuture(true),
+                    root::members);
+        });
     }
 
     /**
@@ -46,97 +77,143 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if this host has not declared these shards with this type
      */
+    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
-        throw new UnsupportedOperationException();
+        Declarations.Declared declared = declarations.named(name);
+        if (declared == null || declared.shards() == 0) {
+            throw new IllegalArgumentException(
+                    "shards: \"" + name + "\" is not declared as a set of shards; this host declares " + declarations);
+        }
+        requireType(name, declared.type().name(), type);
+        return (Shards<C, R>) shards.computeIfAbsent(
+                name, absent -> new Shards<>(name, declared.shards(), group -> client(group, type)));
     }
 
     /**
      * This host's replica of a group, for local reads, snapshots and leadership; empty unless it runs. It refuses {@link
      * Raft#leave}, {@link Raft#remove} and {@link Raft#change}. {@link Raft#close} stops it until {@link #restart}.
      *
-     * @throws IllegalArgumentException if this host has not declared the group with this type
+     * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
      */
+    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
-        throw new UnsupportedOperationException();
+        return Optional.ofNullable((GroupEngine<C, R, S>) slot(name, type).running())
+                .map(engine -> new Raft<>(engine, true));
     }
 
     /**
      * Starts a stopped replica again, with a new state machine; done when it has restored its snapshot. Nothing is done if it
      * runs. Fails with a {@link RaftException} that has the reason if the replica cannot start.
      *
-     * @throws IllegalArgumentException if this host has not declared the group
+     * @throws IllegalArgumentException if the group is neither declared nor recorded
      */
     public CompletableFuture<@Nullable Void> restart(String name) {
-        throw new UnsupportedOperationException();
+        ReplicaSlot slot = slot(name);
+        return requests().withoutResult(reply -> host.restart(slot, reply));
     }
 
     /** Completes once every declared group whose replica has not stopped has a leader, or fails after the timeout. */
     public CompletableFuture<@Nullable Void> awaitLeaders(Duration timeout) {
-        throw new UnsupportedOperationException();
+        long deadlineNanos = requests().deadline(timeout);
+        return requests().withoutResult(reply -> host.awaitLeaders(deadlineNanos, reply));
     }
 
-    /** What this host knows about itself and all groups. Does not wait. */
+    /** What this host knows about itself and all groups. Waits for a turn of the groups that it leads. */
     public HostStatus status() {
-        throw new UnsupportedOperationException();
+        return statusAsync().join();
     }
 
-    /** What this host knows about one group; empty if it is neither declared nor recorded. Does not wait. */
+    /** The same without waiting. */
+    public CompletableFuture<HostStatus> statusAsync() {
+        return host.status(host.replicas().slots(), groups -> new HostStatus(id(), members(), groups));
+    }
+
+    /** What this host knows about one group; empty if it is neither declared nor recorded. */
     public Optional<GroupStatus> status(String name) {
-        throw new UnsupportedOperationException();
+        return Optional.ofNullable(host.replicas().slot(name))
+                .map(slot -> host.status(List.of(slot), groups -> groups.get(0)).join());
     }
 
     /** The status of this host as a member of the cluster of hosts: readiness, warnings, disk and heap. */
     public CompletableFuture<RaftStatus> memberStatus() {
-        throw new UnsupportedOperationException();
+        return root.statusAsync();
     }
 
-    /** Hands over the leaderships that this host has beyond its share; gives how many it handed over. */
+    /** Spreads the leaders evenly over the hosts that keep up; gives how many have moved. Starts and joins do this by themselves. */
     public CompletableFuture<Integer> balanceLeaders() {
-        throw new UnsupportedOperationException();
+        return host.balanceLeaders();
     }
 
     /** This host's id. */
     public long id() {
-        throw new UnsupportedOperationException();
+        return root.id();
     }
 
     /** The address that the other hosts use, with the port that was bound. */
     public String raftAddress() {
-        throw new UnsupportedOperationException();
+        return root.raftAddress();
     }
 
     /** The hosts, ascending by id, as of the last configuration that this host has applied. */
     public List<Member> members() {
-        throw new UnsupportedOperationException();
+        return root.members();
     }
 
     /** The cluster's name. */
     public String clusterName() {
-        throw new UnsupportedOperationException();
+        return root.clusterName();
     }
 
     /** The id of the cluster of hosts. Each group has another one. */
     public long clusterId() {
-        throw new UnsupportedOperationException();
+        return root.clusterId();
     }
 
     /** Leaves all groups and then the cluster for good, and stops, as {@link Raft#leave}. */
     public CompletableFuture<@Nullable Void> leave() {
-        throw new UnsupportedOperationException();
+        return root.leave();
     }
 
     /** Removes a host from all groups and then from the cluster, as {@link Raft#remove}. */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
-        throw new UnsupportedOperationException();
+        return root.remove(hostId);
     }
 
     /** Completes when the host and all its replicas are down, as {@link Raft#stopped}. */
     public CompletableFuture<StopReason> stopped() {
-        throw new UnsupportedOperationException();
+        return root.stopped();
     }
 
     /** Hands all leaderships over at once, stops all replicas and the host, and waits until they are down. See {@link Raft#close}. */
     @Override
-    public void close() {}
+    public void close() {
+        host.close();
+    }
+
+    private PendingRequests requests() {
+        return host.root().requests();
+    }
+
+    private ReplicaSlot slot(String name) {
+        ReplicaSlot slot = host.replicas().slot(name);
+        if (slot == null) {
+            throw new IllegalArgumentException(
+                    "group: \"" + name + "\" is not known; this host declares " + declarations);
+        }
+        return slot;
+    }
+
+    private ReplicaSlot slot(String name, GroupType<?, ?, ?> type) {
+        ReplicaSlot slot = slot(name);
+        requireType(name, slot.type(), type);
+        return slot;
+    }
+
+    private static void requireType(String name, String actual, GroupType<?, ?, ?> given) {
+        if (!actual.equals(given.name())) {
+            throw new IllegalArgumentException(
+                    "type: \"" + given.name() + "\" is not the type of \"" + name + "\", which is \"" + actual + "\"");
+        }
+    }
 }

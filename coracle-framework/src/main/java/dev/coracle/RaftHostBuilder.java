@@ -1,7 +1,14 @@
 package dev.coracle;
 
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.host.Declarations;
+import dev.coracle.internal.host.RunningHost;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import io.grpc.ChannelCredentials;
@@ -18,17 +25,21 @@ import java.util.function.UnaryOperator;
  * RaftBuilder}.
  */
 public final class RaftHostBuilder {
-    private final Settings<byte[], byte[], StateMachine<byte[], byte[]>> settings =
-            new Settings<>(Codec.bytes(), Codec.bytes());
+    private final Settings<CatalogueCommand, String, Catalogue> settings =
+            new Settings<>(CatalogueCommand.CODEC, Catalogue.RESULTS);
     private final RaftBuilder<?, ?, ?> root = new RaftBuilder<>(settings);
     private Declarations declarations = Declarations.NONE;
 
-    RaftHostBuilder() {}
+    RaftHostBuilder() {
+        settings.kind = Kinds.HOST;
+        settings.dialect = Dialect.NATIVE;
+        settings.commandVersion = CatalogueCommand::applicationVersion;
+    }
 
     /**
      * Declares a group, with a replica on every host. A later start may declare more groups, also on one host after the other.
-     * The new group serves once a majority of the hosts have declared it. A host that no longer declares a group keeps the
-     * group's files, and reports its replica as stopped.
+     * Each host runs the recorded groups whose types it has. It reports its replicas of the others as stopped, and keeps their
+     * files. So a group of a new type serves once a majority of the hosts have declared it.
      *
      * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
      * @throws IllegalArgumentException if the name is invalid or taken, or the host would have more than 256 groups
@@ -244,6 +255,41 @@ public final class RaftHostBuilder {
 
     /** Starts the host in another world, a simulated one for example; otherwise as {@link #start()}. */
     public RaftHost start(World world) throws StartException, StorageException {
-        throw new UnsupportedOperationException();
+        Settings<CatalogueCommand, String, Catalogue> checked = settings.copy();
+        checked.setMachine(new Catalogue());
+        check(checked);
+        RunningHost host =
+                RunningHost.start(checked, declarations, (type, group) -> newReplica(type, group, checked), world);
+        return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations);
+    }
+
+    private static void check(Settings<?, ?, ?> host) {
+        if (host.dataDirectory == null) {
+            throw new IllegalArgumentException(
+                    host.name("dataDirectory") + ": is missing; a host keeps its groups there");
+        }
+        host.check();
+        requireHostId(host, "id", host.id);
+        if (host.mode instanceof Settings.Mode.Listed listed) {
+            for (Member member : listed.members()) {
+                requireHostId(host, "members", member.id());
+            }
+        }
+    }
+
+    private static void requireHostId(Settings<?, ?, ?> host, String setting, long id) {
+        host.require(
+                id == ReplicaRow.hostOf(id),
+                setting,
+                "the id " + Long.toUnsignedString(id),
+                "must be at most " + ReplicaRow.MAX_HOST_ID + " on a host");
+    }
+
+    private static Settings<?, ?, ?> newReplica(TypeSettings<?, ?, ?> type, String group, Settings<?, ?, ?> host) {
+        Settings<?, ?, ?> replica = type.newReplica(group, host);
+        if (replica.stateCodec == null) {
+            replica.stateCodec = RaftBuilder.stateCodecOf(replica.machine);
+        }
+        return replica;
     }
 }

@@ -22,6 +22,11 @@ public final class Kinds {
         return one.equals(other) || includes(one, other) || includes(other, one);
     }
 
+    /** Like {@link #match}, but an older member without a kind is never a host. */
+    public static boolean mayShareCluster(String one, String other) {
+        return match(one, other) && one.equals(HOST) == other.equals(HOST);
+    }
+
     private static boolean includes(String general, String specific) {
         return general.isEmpty() || (general.equals(APPLICATION) && specific.startsWith(NAMED));
     }
@@ -35,6 +40,9 @@ public final class Kinds {
     public static String describe(String kind) {
         if (kind.equals(STORE)) {
             return "a store";
+        }
+        if (kind.isEmpty()) {
+            return "a single group";
         }
         if (kind.equals(HOST)) {
             return "a RaftHost with many groups";

@@ -9,6 +9,7 @@ import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
+import dev.coracle.wal.shared.HostLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,6 +57,9 @@ public final class DataDirectory implements AutoCloseable {
     private final Path path;
     private final String logName;
     private final @Nullable DiskFile lock;
+
+    /** The subdirectories that only a host has. Set before the directory is used. */
+    private List<String> hostParts = List.of();
 
     /** The locks in those parts that are links or mount points. Guarded by this. */
     private final List<DiskFile> partLocks = new ArrayList<>();
@@ -117,6 +121,18 @@ public final class DataDirectory implements AutoCloseable {
     /** Like {@link #open(Disk, Path)}, for a node with a custom log store. */
     public static DataDirectory openWithOtherLog(Disk disk, Path path) throws StartException, StorageException {
         return open(disk, path, OTHER_LOG);
+    }
+
+    /** Like {@link #open(Disk, Path)}, for a host with its shared log and the files of its replicas. */
+    public static DataDirectory openForHost(Disk disk, Path path) throws StartException, StorageException {
+        DataDirectory directory = open(disk, path, OTHER_LOG);
+        directory.hostParts = List.of(HostLayout.GROUPS);
+        return directory;
+    }
+
+    /** The given names, after the subdirectories that only a host has. */
+    private List<String> withHostParts(String... names) {
+        return Stream.concat(hostParts.stream(), Stream.of(names)).toList();
     }
 
     private static DataDirectory open(Disk disk, Path path, String logName) throws StartException, StorageException {
@@ -247,7 +263,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         try {
             long least = disk.usableSpace(path);
-            for (String name : List.of(logName, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
+            for (String name : withHostParts(logName, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
                 if (disk.exists(path.resolve(name))) {
                     least = Math.min(least, disk.usableSpace(path.resolve(name)));
                 }
@@ -415,7 +431,7 @@ public final class DataDirectory implements AutoCloseable {
         restoring.set("");
         Disk storage = Objects.requireNonNull(disk);
         try {
-            for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS)) {
+            for (String name : withHostParts(WAL, OTHER_LOG, SNAPSHOTS)) {
                 if (storage.exists(path.resolve(name))) {
                     Directories.deleteContents(storage, path.resolve(name));
                     storage.syncDirectory(path.resolve(name));
@@ -496,7 +512,12 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Returns whether there is a log of any kind. */
     public boolean holdsAnyLog() throws StorageException {
-        return holdsFiles(path.resolve(WAL)) || holdsFiles(path.resolve(OTHER_LOG));
+        for (String name : withHostParts(WAL, OTHER_LOG)) {
+            if (holdsFiles(path.resolve(name))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean holdsFiles(Path directory) throws StorageException {
@@ -517,7 +538,8 @@ public final class DataDirectory implements AutoCloseable {
         String suffix = LEFT + Long.toUnsignedString(id);
         Disk storage = Objects.requireNonNull(disk, "an in-memory node has no files to set aside");
         List<String> files = List.of(StartHistory.NAME, ClusterFile.NAME);
-        for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, StartHistory.NAME, ClusterFile.NAME)) {
+        for (String name :
+                withHostParts(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, StartHistory.NAME, ClusterFile.NAME)) {
             Path from = path.resolve(name);
             try {
                 if (storage.exists(from)) {
@@ -544,7 +566,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Where those parts lead that are links. */
     private List<Path> linkTargets(Disk storage) throws IOException {
         List<Path> targets = new ArrayList<>();
-        for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
+        for (String name : withHostParts(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
             Path part = path.resolve(name);
             if (storage.exists(part) && storage.attributes(part).kind() == Disk.Attributes.Kind.OTHER) {
                 targets.add(storage.realPath(part));

@@ -40,9 +40,18 @@ public final class ShapeFile {
     private volatile @Nullable Shape beforeRollback;
 
     public ShapeFile(Disk disk, DataDirectory directory) {
+        this(disk, directory, NAME);
+    }
+
+    /** The file {@code shape-TYPE}, for a host's groups of one type. */
+    public static ShapeFile ofType(Disk disk, DataDirectory directory, String type) {
+        return new ShapeFile(disk, directory, NAME + "-" + type);
+    }
+
+    private ShapeFile(Disk disk, DataDirectory directory, String name) {
         this.disk = disk;
         this.directory = directory;
-        this.path = directory.path().resolve(NAME);
+        this.path = directory.path().resolve(name);
     }
 
     /** Refuses codecs that would misread the directory. Precedes the start's record. */
@@ -117,11 +126,11 @@ public final class ShapeFile {
         }
     }
 
-    private void write(@Nullable Shape shape) {
+    private synchronized void write(@Nullable Shape shape) {
         if (shape == null) {
             return;
         }
-        Path temporary = path.resolveSibling("shape.tmp");
+        Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
         try {
             try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
                 file.write(ByteBuffer.wrap(shape.encode()), 0);

@@ -1,10 +1,8 @@
 package dev.coracle.internal.host;
 
-import dev.coracle.CommandRefusedException;
 import dev.coracle.World;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.directory.ClusterFile;
@@ -12,12 +10,10 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.PeerAdmission;
 import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.membership.Joiner;
-import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.version.VersionFloor;
-import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
@@ -56,12 +52,7 @@ final class CallDispatcher implements CallHandler {
 
     @Override
     public boolean isEssential(int kind) {
-        return switch (kind) {
-            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY, CallKind.AWAIT_APPLIED -> false;
-            case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> false;
-            case CallKind.REQUIRE_VERSION -> false;
-            default -> true;
-        };
+        return GroupCalls.isEssential(kind);
     }
 
     @Override
@@ -88,10 +79,8 @@ final class CallDispatcher implements CallHandler {
                 case CallKind.BACKUP -> backups.handle(new ByteReader(request), responder);
                 default -> group.handle(from, kind, request, responder);
             }
-        } catch (CommandRefusedException e) {
-            responder.answer(TaskCodec.failure(Replies.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
         } catch (MalformedException | IllegalArgumentException e) {
-            responder.refuse("request of kind " + kind + ": " + e.getMessage());
+            GroupCalls.refuse(kind, e, responder);
         }
     }
 

@@ -55,6 +55,22 @@ public record Declarations(List<Declared> all) {
 
     /** The declaration of a group or of a set of shards; null if there is none. */
     public @Nullable Declared named(String name) {
-        return all.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
+        for (Declared each : all) {
+            if (each.name().equals(name)) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** Lists the names for an error, such as {@code [orders, carts/0 to carts/63]}. */
+    @Override
+    public String toString() {
+        return all.stream()
+                .map(each -> each.shards() == 0
+                        ? each.name()
+                        : GroupNames.shard(each.name(), 0) + " to " + GroupNames.shard(each.name(), each.shards() - 1))
+                .toList()
+                .toString();
     }
 }

@@ -137,7 +137,7 @@ final class DirectorySetup {
 
     private void requireNoContradiction(ClusterFile found) throws StartException {
         String conflict = null;
-        if (!Kinds.match(settings.kind, found.kind())) {
+        if (!Kinds.mayShareCluster(settings.kind, found.kind())) {
             conflict = name("dataDirectory") + ": the cluster there runs " + Kinds.describe(found.kind())
                     + ", but this member runs " + Kinds.describe(settings.kind);
         } else if (settings.dialect != null && settings.dialect != found.dialect()) {
@@ -333,7 +333,7 @@ final class DirectorySetup {
             }
         }
         Ticket ticket = ticket(addresses, incarnation, deadlineNanos);
-        if (!Kinds.match(settings.kind, ticket.kind())) {
+        if (!Kinds.mayShareCluster(settings.kind, ticket.kind())) {
             // The member that relayed the request is older than its leader, or does not know the application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
@@ -371,7 +371,7 @@ final class DirectorySetup {
                 peers,
                 Ids.byId(),
                 ClusterFile.Past.NONE,
-                Version.NONE,
+                settings.isHost() ? Version.ofHosts(false) : Version.NONE,
                 settings.kind);
     }
 

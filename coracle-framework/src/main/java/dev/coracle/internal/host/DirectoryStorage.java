@@ -4,8 +4,6 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
-import dev.coracle.internal.checkpoint.CheckpointStore;
-import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -13,11 +11,9 @@ import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.MemorySnapshotStore;
-import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
@@ -25,7 +21,8 @@ import dev.coracle.wal.WalOptions;
 import java.util.concurrent.CompletableFuture;
 
 /** The storage of the root group: the data directory itself. */
-record DirectoryStorage(Settings<?, ?, ?> settings, World world, DataDirectory directory, ShapeFile shape)
+record DirectoryStorage(
+        Settings<?, ?, ?> settings, World world, DataDirectory directory, ShapeFile shape, Hosting hosting)
         implements GroupStorage {
     /** The capacity of an in-memory log, as a multiple of the size that the node retains. */
     private static final int MEMORY_CAPACITY_FACTOR = 4;
@@ -37,33 +34,21 @@ record DirectoryStorage(Settings<?, ?, ?> settings, World world, DataDirectory d
 
     @Override
     public Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException {
+        Stores shared = hosting.rootStores(machine);
+        if (shared != null) {
+            return shared;
+        }
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
             long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
-            return ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
+            return Stores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
         }
         FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), Stores.GROUP);
         Stores.LogOpener log = logOpener(snapshots);
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
-            return ofStreams(snapshots, machine, log);
+            return Stores.ofStreams(snapshots, machine, log);
         }
-        Checkpoints checkpoints = new Checkpoints(world.disk(), snapshots);
-        DiskMachine diskMachine = new DiskMachine(onDisk, world.disk(), directory.path(), checkpoints, member);
-        return new Stores(
-                CheckpointStore.forNode(checkpoints),
-                CheckpointStore.forStreams(checkpoints, member.worker()::execute),
-                diskMachine,
-                () -> {
-                    LogStore opened = log.open();
-                    // Not before: a start that is refused for a missing .snap file must leave its checkpoint.
-                    checkpoints.sweep();
-                    return opened;
-                },
-                checkpoints);
-    }
-
-    private static Stores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, Stores.LogOpener log) {
-        return new Stores(snapshots, snapshots, MachineSnapshots.ofStreams(machine), log, () -> {});
+        return Stores.ofCheckpoints(onDisk, world.disk(), directory.path(), snapshots, log, member);
     }
 
     private Stores.LogOpener logOpener(FileSnapshotStore snapshots) {

@@ -33,7 +33,6 @@ import dev.coracle.internal.membership.LeaderSearch;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.membership.MovedMemberSearch;
-import dev.coracle.internal.membership.NativeLeaderRules;
 import dev.coracle.internal.membership.NativeMembership;
 import dev.coracle.internal.membership.Promotion;
 import dev.coracle.internal.membership.RootProtocol;
@@ -50,6 +49,7 @@ import dev.coracle.internal.request.NewcomerCheck;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.NativeFormat;
@@ -86,6 +86,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Settings<C, R, S> settings;
     private final World world;
+    private final Hosting hosting;
     private final DataDirectory directory;
     private final MemberCertificate certificate;
     private final Lifecycle lifecycle;
@@ -108,8 +109,13 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
     /** Starts a host and its root group; see {@link MemberStart#start} for when this returns. */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> HostEngine<C, R, S> start(
             Settings<C, R, S> settings, World world) throws StartException, StorageException {
+        return start(settings, world, Hosting.SINGLE);
+    }
+
+    static <C, R extends @Nullable Object, S extends StateMachine<C, R>> HostEngine<C, R, S> start(
+            Settings<C, R, S> settings, World world, Hosting hosting) throws StartException, StorageException {
         DataDirectory directory = open(settings, world.disk());
-        MemberResources resources = newResources(settings, world, directory);
+        MemberResources resources = newResources(settings, world, directory, hosting);
         boolean started = false;
         try {
             long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
@@ -130,7 +136,9 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
             shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
-            HostEngine<C, R, S> host = new HostEngine<>(settings, world, resources, directory, shape, certificate);
+            HostEngine<C, R, S> host =
+                    new HostEngine<>(settings, world, resources, directory, shape, certificate, hosting);
+            hosting.assemble(host.root, resources, directory, host.network);
             host.run(backoff, startNonce, deadlineNanos);
             started = true;
             return host;
@@ -147,15 +155,25 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
         if (path == null) {
             return DataDirectory.inMemory();
         }
+        if (settings.isHost()) {
+            return DataDirectory.openForHost(disk, path);
+        }
         return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
     }
 
     /** Creates the root group's resources, which unlock the directory from now on. */
-    private static MemberResources newResources(Settings<?, ?, ?> settings, World world, DataDirectory directory) {
+    private static MemberResources newResources(
+            Settings<?, ?, ?> settings, World world, DataDirectory directory, Hosting hosting) {
         try {
             CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
             String name = String.valueOf(directory.path().getFileName());
-            return new MemberResources(settings, world.threads(), world.clock(), callbacks, name, directory::close);
+            return new MemberResources(settings, world.threads(), world.clock(), callbacks, name, () -> {
+                try {
+                    hosting.closeFiles();
+                } finally {
+                    directory.close();
+                }
+            });
         } catch (RuntimeException | Error e) {
             directory.close();
             throw e;
@@ -168,10 +186,12 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
             MemberResources resources,
             DataDirectory directory,
             ShapeFile shape,
-            MemberCertificate certificate)
+            MemberCertificate certificate,
+            Hosting hosting)
             throws StorageException {
         this.settings = settings;
         this.world = world;
+        this.hosting = hosting;
         this.directory = directory;
         this.certificate = certificate;
         lifecycle = resources.lifecycle;
@@ -195,9 +215,9 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
 
         RaftifyForwarder forwarder = raftify == null ? null : newForwarder(raftify);
         GroupContext.DialectRules dialect = raftify == null || forwarder == null
-                ? new GroupContext.DialectRules(NativeFormat.INSTANCE, new NativeLeaderRules(), ForeignLeaders.NONE)
+                ? new GroupContext.DialectRules(NativeFormat.INSTANCE, hosting.leaderRules(), ForeignLeaders.NONE)
                 : new GroupContext.DialectRules(raftify, new RaftifyLeaderRules(), forwarder);
-        GroupStorage storage = new DirectoryStorage(settings, world, directory, shape);
+        GroupStorage storage = new DirectoryStorage(settings, world, directory, shape, hosting);
         GroupContext context =
                 new RootContext(identity, dialect, storage, new VersionRaise(floor, versionCall, timing));
         root = new GroupEngine<>(settings, resources, node, context);
@@ -230,7 +250,8 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
                         seeds),
                 new MovedMemberSearch(node, root.replica(), contacts, root.route(), worker, timing, seeds),
                 root.departure(),
-                settings.learner);
+                settings.learner,
+                settings.isHost());
     }
 
     private RaftifyForwarder newForwarder(RaftifyFormat format) {
@@ -285,10 +306,14 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
         bound.tellStarts(directory.recordStart(startNonce));
 
         Replica<C, R> replica = root.replica();
+        MembershipObserver observer =
+                new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, root.observer());
         replica.begin(
-                protocol.initialMembership(file),
-                new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, root.observer())
-                        ::onMembership);
+                settings.isHost() ? Membership.requiring(Version.ofHosts(false)) : protocol.initialMembership(file),
+                current -> {
+                    hosting.onMembership(current);
+                    observer.onMembership(current);
+                });
         new MemberStart(
                         nodeStart,
                         node,
@@ -300,7 +325,8 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
                         worker,
                         timing,
                         world.threads(),
-                        directory)
+                        directory,
+                        hosting::onNodeStarted)
                 .start(settings, deadlineNanos);
         versions.poll();
         if (file.kind().isEmpty()) {
@@ -330,20 +356,23 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
                 admission,
                 new PeerObserver(
                         replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
-                new CallDispatcher(root.calls(), admission, floor, backups, worker, settings, directory),
-                new RaftifyService<>(
-                        node,
-                        replica,
-                        root.view(),
-                        root.route(),
-                        root.gate(),
-                        protocol,
-                        root.status(),
-                        root.snapshots(),
-                        worker,
-                        settings),
+                hosting.calls(new CallDispatcher(root.calls(), admission, floor, backups, worker, settings, directory)),
+                settings.isHost()
+                        ? null
+                        : new RaftifyService<>(
+                                node,
+                                replica,
+                                root.view(),
+                                root.route(),
+                                root.gate(),
+                                protocol,
+                                root.status(),
+                                root.snapshots(),
+                                worker,
+                                settings),
                 settings.serverCredentials,
-                settings.channelCredentials);
+                settings.channelCredentials,
+                settings.isHost());
         try {
             return world.networks().bind(binding);
         } catch (IOException e) {
@@ -460,7 +489,11 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
 
         @Override
         public void disconnect() {
-            network.close();
+            try {
+                hosting.stopGroups();
+            } finally {
+                network.close();
+            }
         }
 
         @Override

@@ -49,6 +49,7 @@ final class MemberStart {
     private final Timing timing;
     private final World.Threads threads;
     private final DataDirectory directory;
+    private final Runnable onNodeStarted;
 
     MemberStart(
             NodeStart nodeStart,
@@ -61,7 +62,8 @@ final class MemberStart {
             World.Worker worker,
             Timing timing,
             World.Threads threads,
-            DataDirectory directory) {
+            DataDirectory directory,
+            Runnable onNodeStarted) {
         this.nodeStart = nodeStart;
         this.node = node;
         this.members = members;
@@ -73,6 +75,7 @@ final class MemberStart {
         this.timing = timing;
         this.threads = threads;
         this.directory = directory;
+        this.onNodeStarted = onNodeStarted;
     }
 
     /** Returns when the member participates, or is only waiting for other members. */
@@ -136,6 +139,7 @@ final class MemberStart {
         }
         nodeStart.run(leadsFirst(file, fresh));
         protocol.start();
+        onNodeStarted.run();
     }
 
     private static boolean leadsFirst(ClusterFile file, boolean fresh) {

@@ -23,6 +23,11 @@ public final class Endpoint implements Caller {
         network = bound;
     }
 
+    /** The network, once the port is open. */
+    public Network get() {
+        return Objects.requireNonNull(network);
+    }
+
     public Transport transport() {
         return Objects.requireNonNull(network).transport();
     }

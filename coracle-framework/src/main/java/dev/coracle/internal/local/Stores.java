@@ -1,14 +1,22 @@
 package dev.coracle.internal.local;
 
+import dev.coracle.DiskStateMachine;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.FileSnapshotStore;
 import java.io.IOException;
+import java.nio.file.Path;
 
 /**
  * A member's snapshot store and log. The log is opened only once the member is allowed to run.
@@ -27,6 +35,35 @@ public record Stores(
 
     /** The number by which the node addresses its stores. */
     public static final long GROUP = 0;
+
+    /** The stores of a machine on the heap. */
+    public static Stores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
+        return new Stores(snapshots, snapshots, MachineSnapshots.ofStreams(machine), log, () -> {});
+    }
+
+    /** The stores of a machine on disk, whose files are below {@code directory}. */
+    public static Stores ofCheckpoints(
+            DiskStateMachine<?, ?> machine,
+            Disk disk,
+            Path directory,
+            FileSnapshotStore snapshots,
+            LogOpener log,
+            DiskMachine.Surroundings member)
+            throws StorageException {
+        Checkpoints checkpoints = new Checkpoints(disk, snapshots);
+        DiskMachine diskMachine = new DiskMachine(machine, disk, directory, checkpoints, member);
+        return new Stores(
+                CheckpointStore.forNode(checkpoints),
+                CheckpointStore.forStreams(checkpoints, member.worker()::execute),
+                diskMachine,
+                () -> {
+                    LogStore opened = log.open();
+                    // Not before: a start that is refused for a missing .snap file must leave its checkpoint.
+                    checkpoints.sweep();
+                    return opened;
+                },
+                checkpoints);
+    }
 
     /** Deletes the snapshots whose member table has this member and incarnation, with their checkpoints. */
     public void deleteSnapshotsNaming(long member, long incarnation) throws StorageException {

@@ -1,5 +1,6 @@
 package dev.coracle.internal.member;
 
+import dev.coracle.CommandRefusedException;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.SnapshotTaker;
@@ -11,6 +12,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
@@ -18,6 +20,7 @@ import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.verify.LocalDigest;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.Consumer;
@@ -55,8 +58,33 @@ public final class GroupCalls {
         this.timing = timing;
     }
 
+    /** Whether a kind of call is needed to join or to operate a cluster, unlike the requests of applications. */
+    public static boolean isEssential(int kind) {
+        return switch (kind) {
+            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY, CallKind.AWAIT_APPLIED -> false;
+            case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> false;
+            case CallKind.REQUIRE_VERSION -> false;
+            default -> true;
+        };
+    }
+
+    /** Refuses a call whose request is invalid. */
+    public static void refuse(int kind, Exception invalid, Responder responder) {
+        responder.refuse("request of kind " + kind + ": " + invalid.getMessage());
+    }
+
     /** Handles a call. If it throws, the call has not been answered. */
-    public void handle(long from, int kind, byte[] request, Responder responder) throws MalformedException {
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        try {
+            dispatch(from, kind, request, responder);
+        } catch (CommandRefusedException e) {
+            responder.answer(TaskCodec.failure(Replies.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+        } catch (MalformedException | IllegalArgumentException e) {
+            refuse(kind, e, responder);
+        }
+    }
+
+    private void dispatch(long from, int kind, byte[] request, Responder responder) throws MalformedException {
         ByteReader in = new ByteReader(request);
         switch (kind) {
             case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), readDeadline(in), responder);

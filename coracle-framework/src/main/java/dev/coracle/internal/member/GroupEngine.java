@@ -38,6 +38,7 @@ import dev.coracle.internal.status.TransferTracker;
 import dev.coracle.internal.verify.LocalDigest;
 import dev.coracle.internal.verify.Verifier;
 import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.world.Waits;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
 import java.util.List;
@@ -120,7 +121,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
         reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
 
-        leadership = new Leadership(node, replica, this::taskContext, threads, timing);
+        leadership = new Leadership(node, replica, this::taskContext, resources.log, timing);
         departure = new Departure(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
         status = newStatus(counters);
         reports = new ReportCollector(status, context.caller(), worker, timer, timing);
@@ -155,7 +156,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 joiners,
                 resources.listeners,
                 worker,
-                timing.clock());
+                timing.clock(),
+                resources.log);
     }
 
     private Replica<C, R> newReplica(LogFormat format) {
@@ -294,7 +296,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     /** Hands leadership over, stops the member, and waits until it is down. */
     public void close() {
-        leadership.handOver();
+        Waits.uninterruptibly(resources.threads, leadership.handOver());
         resources.close("it was closed");
     }
 
@@ -308,6 +310,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     public Verifier newVerifier(long deadlineNanos) {
         return new Verifier(requests, context.caller(), digest, 0, deadlineNanos);
+    }
+
+    public Settings<C, R, S> settings() {
+        return settings;
     }
 
     public CallbackDispatcher callbacks() {

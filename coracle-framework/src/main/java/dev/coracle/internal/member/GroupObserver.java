@@ -2,7 +2,7 @@ package dev.coracle.internal.member;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
@@ -16,13 +16,9 @@ import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.RoleName;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Forwards a group's changes of role, leader and membership to the components that depend on them. */
 public final class GroupObserver implements RaftObserver {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-
     private final NodeSlot node;
     private final ActivityCounters counters;
     private final Supplier<MembershipProtocol> protocol;
@@ -32,6 +28,7 @@ public final class GroupObserver implements RaftObserver {
     private final ListenerNotifier listeners;
     private final World.Worker worker;
     private final Clock clock;
+    private final MemberLog log;
 
     /** The last applied configuration. Applier thread only. */
     private ConfState configuration = Membership.NONE.configuration();
@@ -45,7 +42,9 @@ public final class GroupObserver implements RaftObserver {
             PendingJoiners joiners,
             ListenerNotifier listeners,
             World.Worker worker,
-            Clock clock) {
+            Clock clock,
+            MemberLog log) {
+        this.log = log;
         this.node = node;
         this.counters = counters;
         this.protocol = protocol;
@@ -73,11 +72,11 @@ public final class GroupObserver implements RaftObserver {
         worker.execute(() -> {
             long id = node.id();
             if (leader == RawNode.NONE) {
-                LOG.info("{} knows no leader in term {}", Ids.nameOf(id), term);
+                log.event("{} knows no leader in term {}", Ids.nameOf(id), term);
             } else if (leader == id) {
-                LOG.info("{} leads in term {}", Ids.nameOf(id), term);
+                log.event("{} leads in term {}", Ids.nameOf(id), term);
             } else {
-                LOG.info("{} follows {} in term {}", Ids.nameOf(id), Ids.nameOf(leader), term);
+                log.event("{} follows {} in term {}", Ids.nameOf(id), Ids.nameOf(leader), term);
             }
             listeners.leaderChanged(node, leader, term);
             if (leader != RawNode.NONE) {
@@ -92,7 +91,7 @@ public final class GroupObserver implements RaftObserver {
     public void onMembership(Membership current) {
         if (!current.configuration().equals(configuration)) {
             configuration = current.configuration();
-            LOG.info("{}: members: {}", Ids.nameOf(node.id()), current.text());
+            log.event("{}: members: {}", Ids.nameOf(node.id()), current.text());
         }
         joiners.membershipChanged(configuration);
         protocol.get().membershipChanged();

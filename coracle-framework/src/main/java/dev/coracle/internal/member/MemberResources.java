@@ -4,6 +4,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.StopFuture;
 import dev.coracle.internal.local.Lifecycle;
@@ -33,6 +34,7 @@ public final class MemberResources {
 
     public final World.Worker backupWorker;
 
+    final MemberLog log;
     final World.Threads threads;
     final CallbackDispatcher callbacks;
     final StopFuture stoppedForApplication;
@@ -61,6 +63,7 @@ public final class MemberResources {
         this.threads = threads;
         this.callbacks = callbacks;
         this.unlock = unlock;
+        log = new MemberLog(settings.group);
         timing = Timing.of(settings, clock);
         stoppedForApplication = new StopFuture(callbacks);
         timer = new RequestTimer(threads.worker("coracle-timer-" + name, lifecycle::fail));
@@ -92,9 +95,9 @@ public final class MemberResources {
     private void beginShutDown(StopReason reason) {
         try {
             if (reason.kind() == StopReason.Kind.FAILED) {
-                LOG.error("{} stops: {}", Ids.nameOf(id), reason.text());
+                log.error("{} stops: {}", Ids.nameOf(id), reason.text());
             } else if (id != RawNode.NONE) {
-                LOG.info("{} stops: {}", Ids.nameOf(id), reason.text());
+                log.event("{} stops: {}", Ids.nameOf(id), reason.text());
             }
             listeners.changed();
             threads.runToEnd("coracle-stop-" + Long.toUnsignedString(id), () -> shutDown(reason));

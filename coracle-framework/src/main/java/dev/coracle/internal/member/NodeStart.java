@@ -104,6 +104,11 @@ public final class NodeStart {
         }
     }
 
+    /** Completes when the newest snapshot is restored. Never completes if the member stops before. */
+    public CompletableFuture<Done> restored() {
+        return restored;
+    }
+
     /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */
     public void awaitRestored() throws StartException, StorageException {
         Waits.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
@@ -112,6 +117,11 @@ public final class NodeStart {
 
     /** Throws the reason if the node stopped during the start. */
     public void requireRunning() throws StartException, StorageException {
+        requireRunning(lifecycle);
+    }
+
+    /** Throws the reason if a member stopped during its start. */
+    public static void requireRunning(Lifecycle lifecycle) throws StartException, StorageException {
         StopReason reason = lifecycle.stopReason();
         if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
             // Removal while the member was down does not fail the start, however early it is reported.

@@ -1,15 +1,13 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Replica;
-import dev.coracle.internal.world.Waits;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -18,29 +16,25 @@ import dev.coracle.raft.ConfState;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Gives up this member's leadership: on request, or before the member closes. */
 public final class Leadership {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final Supplier<@Nullable TaskContext> context;
-    private final World.Threads threads;
+    private final MemberLog log;
     private final Timing timing;
 
     public Leadership(
             NodeSlot node,
             Replica<?, ?> replica,
             Supplier<@Nullable TaskContext> context,
-            World.Threads threads,
+            MemberLog log,
             Timing timing) {
         this.node = node;
         this.replica = replica;
         this.context = context;
-        this.threads = threads;
+        this.log = log;
         this.timing = timing;
     }
 
@@ -70,14 +64,14 @@ public final class Leadership {
 
     /**
      * Transfers leadership to another voter if this node leads, so that stopping it does not leave the cluster
-     * leaderless. Blocks until the transfer ends, for at most an election timeout.
+     * leaderless. The future completes with the transfer, after at most an election timeout.
      */
-    public void handOver() {
+    public CompletableFuture<?> handOver() {
         TaskContext local = context.get();
         ConfState configuration = replica.membership().configuration();
         boolean alone = configuration.voters().size() <= 1 && !configuration.isJoint();
         if (local == null || node.hasStopped() || alone || local.node().view().leader() != node.id()) {
-            return;
+            return CompletableFuture.completedFuture(Done.DONE);
         }
         CompletableFuture<Failure> finished = new CompletableFuture<>();
         long timeoutNanos = Math.min(timing.electionNanos(), timing.requestNanos());
@@ -92,12 +86,14 @@ public final class Leadership {
                 finished.complete(outcome);
             }
         });
-        Waits.uninterruptibly(threads, finished);
-        Failure outcome = finished.join();
+        return finished.thenAccept(this::logHandOver);
+    }
+
+    private void logHandOver(Failure outcome) {
         if (outcome.kind() == Failure.Kind.NOT_LEADER) {
-            LOG.info("{} has handed over to {}", Ids.nameOf(node.id()), Ids.nameOf(outcome.leader()));
+            log.event("{} has handed over to {}", Ids.nameOf(node.id()), Ids.nameOf(outcome.leader()));
         } else {
-            LOG.info("{} has not handed over: {}", Ids.nameOf(node.id()), outcome.text());
+            log.event("{} has not handed over: {}", Ids.nameOf(node.id()), outcome.text());
         }
     }
 }

@@ -100,6 +100,9 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** What the member runs, see {@link Kinds}. The start adds the name that the data directory has recorded. */
     public String kind = Kinds.APPLICATION;
 
+    /** The name of a hosted replica's group; empty for a single member and for the root group of a host. */
+    public String group = "";
+
     public Duration requestTimeout = Duration.ofSeconds(5);
     public Duration tickInterval = Duration.ofMillis(100);
     public int electionTicks = 10;
@@ -169,7 +172,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         this.results = results;
     }
 
-    private void setMachine(S value) {
+    public void setMachine(S value) {
         machine = value;
         applied = value;
     }
@@ -185,7 +188,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         replica.electionTicks = host.electionTicks;
         replica.heartbeatTicks = host.heartbeatTicks;
         replica.applicationVersion = host.applicationVersion;
-        replica.maxPendingBytes = host.maxPendingBytes;
+        replica.maxPendingBytes = Math.max(maxPendingBytes, host.maxPendingBytes);
         replica.storageObserver = host.storageObserver;
         return replica;
     }
@@ -205,6 +208,11 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** This member's version. */
     public Version version() {
         return new Version(Version.LEVEL, isOnDisk(), applicationVersion);
+    }
+
+    /** Tells whether these are the settings of a host's root group. */
+    public boolean isHost() {
+        return kind.equals(Kinds.HOST);
     }
 
     /** Tells whether the machine keeps its state in files. */

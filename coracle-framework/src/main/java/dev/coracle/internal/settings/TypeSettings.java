@@ -28,6 +28,7 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
     public Settings<C, R, S> newReplica(String group, Settings<?, ?, ?> host) {
         S machine = Objects.requireNonNull(machines.apply(group), "the function of the type returned no machine");
         Settings<C, R, S> replica = template.forReplica(machine, host);
+        replica.group = group;
         if (replica.snapshotEntries == 0 && !replica.isOnDisk()) {
             replica.snapshotEntries = SNAPSHOT_ENTRIES;
         }

@@ -40,6 +40,11 @@ public record Version(int level, boolean onDisk, int application) {
     /** What checkpoints need. */
     public static final Version CHECKPOINTS = new Version(STATED_LEVEL, true, 0);
 
+    /** What hosts and their groups require from their first entry. It is part of their snapshots, so it never changes. */
+    public static Version ofHosts(boolean onDisk) {
+        return new Version(FLAGGED_LEVEL, onDisk, 0);
+    }
+
     /** The version of a number without a flag. */
     public Version(int number, int application) {
         this(number == STATED_ON_DISK ? STATED_LEVEL : number, number == STATED_ON_DISK, application);

@@ -19,7 +19,18 @@ public final class CommandTracker {
     private final AtomicLong lastIndex = new AtomicLong();
     private volatile @Nullable Failed failed;
 
+    /** Holds the tracker that each thread has used last; null unless several groups share their threads. */
+    private @Nullable ThreadLocal<CommandTracker> lastUsed;
+
+    /** Makes each applying thread note this tracker. Called before the node runs. */
+    public void noteIn(ThreadLocal<CommandTracker> shared) {
+        lastUsed = shared;
+    }
+
     void begin(long index) {
+        if (lastUsed != null) {
+            lastUsed.set(this);
+        }
         applying = Thread.currentThread();
         lastIndex.lazySet(index);
     }

@@ -1,6 +1,7 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.Member;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,11 @@ import java.util.stream.Collectors;
  */
 public record Membership(long index, MemberTable table, ConfState configuration) {
     public static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
+
+    /** The membership before the first entry, in a group that requires a version from its founding. */
+    public static Membership requiring(Version version) {
+        return new Membership(0, MemberTable.EMPTY.withRequired(version), ConfState.EMPTY);
+    }
 
     /** The members ascending by id. */
     public List<Member> members(long leader) {

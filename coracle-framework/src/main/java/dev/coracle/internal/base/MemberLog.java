@@ -1,0 +1,29 @@
+package dev.coracle.internal.base;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the events of a member. A host has hundreds of replicas, so it logs their ordinary events at level debug.
+ *
+ * @param group the name of a hosted replica's group; otherwise empty
+ */
+public record MemberLog(String group) {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    public void event(String format, Object... arguments) {
+        if (group.isEmpty()) {
+            LOG.info(format, arguments);
+        } else if (LOG.isDebugEnabled()) {
+            LOG.debug(named(format), arguments);
+        }
+    }
+
+    public void error(String format, Object... arguments) {
+        LOG.error(group.isEmpty() ? format : named(format), arguments);
+    }
+
+    private String named(String format) {
+        return "group \"" + group + "\": " + format;
+    }
+}

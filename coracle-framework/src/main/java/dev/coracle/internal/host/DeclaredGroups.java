@@ -1,0 +1,113 @@
+package dev.coracle.internal.host;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.ShapeFile;
+import dev.coracle.internal.hosted.GroupPlan;
+import dev.coracle.internal.records.Shape;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** A host's declarations, checked against one machine of each. That machine serves the first start of its group. */
+final class DeclaredGroups {
+    private final Declarations declarations;
+    private final BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica;
+    private final List<Declaration> entries = new ArrayList<>();
+    private final Map<String, GroupPlan> plans = new TreeMap<>();
+
+    /** The settings that have each type's codecs, by the name of the type. */
+    private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
+
+    /** @param newReplica creates a replica's settings from its type and its group's name */
+    DeclaredGroups(Declarations declarations, BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica) {
+        this.declarations = declarations;
+        this.newReplica = newReplica;
+        declarations.all().forEach(this::add);
+    }
+
+    private void add(Declarations.Declared declared) {
+        TypeSettings<?, ?, ?> type = declared.type();
+        List<String> names = declared.groupNames();
+        Settings<?, ?, ?> first = newReplica.apply(type, names.get(0));
+        if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
+            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declared.name()
+                    + "\" has other codecs than an earlier type of that name; give it a name of its own");
+        }
+        entries.add(new Declaration(
+                declared.name(), declared.shards(), new GroupTraits(type.name(), first.kind, first.isOnDisk()), 0));
+        names.forEach(name -> plans.put(name, plan(type, name)));
+        AtomicReference<@Nullable Settings<?, ?, ?>> spare = new AtomicReference<>(first);
+        plans.put(
+                names.get(0),
+                new GroupPlan(
+                        type,
+                        () -> Objects.requireNonNullElseGet(
+                                spare.getAndSet(null), () -> newReplica.apply(type, names.get(0)))));
+    }
+
+    private static Shape shapeOf(Settings<?, ?, ?> settings) {
+        return Shape.of(settings.commands, settings.results, settings.stateCodec);
+    }
+
+    private GroupPlan plan(TypeSettings<?, ?, ?> type, String group) {
+        return new GroupPlan(type, () -> newReplica.apply(type, group));
+    }
+
+    /** The declarations as the catalogue takes them. */
+    List<Declaration> entries() {
+        return List.copyOf(entries);
+    }
+
+    /** By the name of the group. */
+    Map<String, GroupPlan> plans() {
+        return plans;
+    }
+
+    /** Plans a group that only other hosts declare; null if no declared group has its type. */
+    @Nullable
+    GroupPlan planFor(GroupRow row) {
+        return declarations.all().stream()
+                .map(Declarations.Declared::type)
+                .filter(type -> type.name().equals(row.traits().type()))
+                .findFirst()
+                .map(type -> plan(type, row.name()))
+                .orElse(null);
+    }
+
+    /** Why a declaration contradicts the catalogue; null if none does. */
+    @Nullable
+    String conflict(CatalogueState state) {
+        return entries.stream()
+                .map(state::conflict)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Refuses codecs that would misread the directory, and returns each type's file by its name. Called once. */
+    Map<String, ShapeFile> checkShapes(Disk disk, DataDirectory directory) throws StartException, StorageException {
+        Map<String, ShapeFile> shapes = new TreeMap<>();
+        for (Map.Entry<String, Settings<?, ?, ?>> sample : samples.entrySet()) {
+            ShapeFile shape = ShapeFile.ofType(disk, directory, sample.getKey());
+            shape.check(sample.getValue());
+            shapes.put(sample.getKey(), shape);
+        }
+        // The samples would keep their machines for ever.
+        samples.clear();
+        return shapes;
+    }
+}

@@ -1,0 +1,203 @@
+package dev.coracle.internal.host;
+
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.hosted.HostFiles;
+import dev.coracle.internal.hosted.ReplicaFactory;
+import dev.coracle.internal.hosted.ReplicaSet;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.Stores;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.placement.Placement;
+import dev.coracle.internal.placement.RootRules;
+import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.SharedLogOptions;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Assembles what a host has beside its root group: the pools, the shared log and the replicas. Stops them in order. */
+final class GroupHosting implements Hosting {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final Settings<?, ?, ?> settings;
+    private final World world;
+    private final DeclaredGroups declared;
+    private final Catalogue catalogue;
+    private final HostBudgets budgets;
+    private final HostStorage storage;
+    private final World.Pools pools;
+
+    /** Completes when the replicas follow the catalogue. */
+    private final CompletableFuture<Done> following = new CompletableFuture<>();
+
+    /** Null until the root group is assembled. */
+    private volatile @Nullable Parts parts;
+
+    /**
+     * What is assembled with the root group.
+     *
+     * @param joins whether the host was not a member when it started
+     */
+    record Parts(
+            GroupEngine<?, ?, ?> root,
+            MemberResources resources,
+            Endpoint network,
+            Placement placement,
+            ReplicaSet replicas,
+            boolean joins) {}
+
+    GroupHosting(
+            Settings<?, ?, ?> settings,
+            World world,
+            DeclaredGroups declared,
+            Catalogue catalogue,
+            HostBudgets budgets) {
+        this.settings = settings;
+        this.world = world;
+        this.declared = declared;
+        this.catalogue = catalogue;
+        this.budgets = budgets;
+        Path path = Objects.requireNonNull(settings.dataDirectory);
+        WalOptions journal = WalOptions.DEFAULTS
+                .withSegmentBytes(settings.segmentBytes)
+                .withObserver(settings.storageObserver, world.clock());
+        storage = new HostStorage(
+                world.disk(),
+                path,
+                SharedLogOptions.of(journal, world.threads().heap().maxBytes()));
+        pools = world.threads()
+                .share(
+                        String.valueOf(path.getFileName()),
+                        world.clock(),
+                        thrown -> parts().resources().lifecycle.fail(thrown));
+    }
+
+    /** The world with the root group's threads. */
+    World rootWorld() {
+        return new World(world.clock(), world.disk(), world.random(), pools.forGroup("root", true), world.networks());
+    }
+
+    Parts parts() {
+        return Objects.requireNonNull(parts);
+    }
+
+    CompletableFuture<Done> following() {
+        return following;
+    }
+
+    @Override
+    public Stores rootStores(StateMachine<?, ?> machine) {
+        return Stores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
+            LogStore log = storage.openLog(HostStorage.ROOT);
+            pools.start(log, parts().network().get()::flush);
+            return log;
+        });
+    }
+
+    @Override
+    public LeaderRules leaderRules() {
+        return new RootRules(catalogue);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The root group runs the catalogue.
+    public void assemble(
+            GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, Endpoint network)
+            throws StartException, StorageException {
+        HostFiles files =
+                new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
+        Placement placement = new Placement(catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources);
+        ReplicaFactory factory =
+                new ReplicaFactory(settings, root, resources, network, placement, files, pools, budgets);
+        ReplicaSet replicas = new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor);
+        ClusterFile file = directory.member();
+        parts = new Parts(
+                root,
+                resources,
+                network,
+                placement,
+                replicas,
+                file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
+    }
+
+    @Override
+    public CallHandler calls(CallHandler root) {
+        return new RootCalls(root);
+    }
+
+    @Override
+    public void onMembership(Membership current) {
+        catalogue.follow(current.configuration());
+    }
+
+    @Override
+    public void onNodeStarted() {
+        parts().placement().start(this::follow);
+    }
+
+    /** No replica and no client acts on a state that contradicts a declaration: keys would reach the wrong shards. */
+    private void follow(CatalogueState state) {
+        Lifecycle lifecycle = parts().resources().lifecycle;
+        String conflict = declared.conflict(state);
+        if (conflict != null) {
+            lifecycle.stop(new StopReason(
+                    StopReason.Kind.FAILED, conflict, new StartException(StartException.Kind.CONTRADICTION, conflict)));
+            return;
+        }
+        try {
+            parts().replicas().follow(state);
+            following.complete(Done.DONE);
+        } catch (StorageException e) {
+            lifecycle.fail(e);
+        }
+    }
+
+    @Override
+    public void stopGroups() {
+        try {
+            StopReason reason =
+                    Objects.requireNonNull(parts().resources().lifecycle.stopReason());
+            Waits.uninterruptibly(
+                    world.threads(),
+                    parts().replicas()
+                            .close(new StopReason(
+                                    StopReason.Kind.CLOSED, "its host has stopped: " + reason.text(), reason.cause())));
+        } finally {
+            pools.close();
+        }
+    }
+
+    @Override
+    public void closeFiles() {
+        pools.close();
+        try {
+            storage.close();
+        } catch (StorageException e) {
+            LOG.warn("while stopping: {}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package dev.coracle.internal.host;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.hosted.GroupReports;
+import dev.coracle.internal.hosted.ReplicaSet;
+import dev.coracle.internal.hosted.ReplicaSlot;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.placement.Placement;
+import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.shared.HostStorage;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** Starts a host with its groups, and serves the requests that concern more than one of them. Thread-safe. */
+public final class RunningHost {
+    private final GroupEngine<?, ?, ?> root;
+    private final MemberResources resources;
+    private final Placement placement;
+    private final ReplicaSet replicas;
+    private final World.Threads threads;
+
+    private RunningHost(GroupHosting.Parts parts, World.Threads threads) {
+        root = parts.root();
+        resources = parts.resources();
+        placement = parts.placement();
+        replicas = parts.replicas();
+        this.threads = threads;
+    }
+
+    /**
+     * Starts a host.
+     *
+     * @param settings those of the root group, with the skipped entries of all groups
+     * @param newReplica creates a replica's settings from its type and its group's name
+     */
+    public static RunningHost start(
+            Settings<CatalogueCommand, String, Catalogue> settings,
+            Declarations declarations,
+            BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica,
+            World world)
+            throws StartException, StorageException {
+        DeclaredGroups declared = new DeclaredGroups(declarations, newReplica);
+        HostBudgets budgets = new HostBudgets(
+                world.threads().heap().maxBytes(),
+                settings.reservedRequestBytes,
+                world.random().nextLong());
+        settings.budgets = budgets.forGroup(HostStorage.ROOT);
+        Settings<CatalogueCommand, String, Catalogue> ofRoot = settings.copy();
+        ofRoot.skippedEntries = List.of();
+        GroupHosting hosting = new GroupHosting(settings, world, declared, settings.machine, budgets);
+        RunningHost host = null;
+        boolean started = false;
+        try {
+            HostEngine.start(ofRoot, hosting.rootWorld(), hosting);
+            host = new RunningHost(hosting.parts(), world.threads());
+            host.startGroups(hosting, declared.entries(), settings.startTimeoutNanos());
+            started = true;
+            return host;
+        } catch (StartException e) {
+            // A contradiction in the catalogue stops the root group, which wraps it.
+            throw e.getCause() instanceof StartException contradiction ? contradiction : e;
+        } finally {
+            if (host == null) {
+                hosting.closeFiles();
+            } else if (!started) {
+                host.resources.close("it did not start");
+            }
+        }
+    }
+
+    /** Declares the groups, and waits for each step that does not depend on hosts that may be down. */
+    private void startGroups(GroupHosting hosting, List<Declaration> declarations, long timeoutNanos)
+            throws StartException, StorageException {
+        CompletableFuture<String> declared = placement.declare(declarations);
+        var unused = declared.thenAccept(result -> {
+            if (!result.equals(Catalogue.ACCEPTED) && !resources.lifecycle.hasStopped()) {
+                replicas.refuseMissing(result);
+            }
+        });
+        if (root.node().get() == null) {
+            // The other first hosts have not confirmed its id yet.
+            return;
+        }
+        await(hosting.following());
+        CompletableFuture<Done> late = after(timeoutNanos);
+        boolean joins = hosting.parts().joins();
+        if (joins || root.view().members().size() == 1) {
+            await(CompletableFuture.anyOf(declared, late));
+        }
+        String result = declared.exceptionally(stopped -> Catalogue.ACCEPTED).getNow(Catalogue.ACCEPTED);
+        if (!result.equals(Catalogue.ACCEPTED)) {
+            throw new StartException(StartException.Kind.CONTRADICTION, result);
+        }
+        await(CompletableFuture.anyOf(replicas.restored(), late));
+        if (joins) {
+            await(CompletableFuture.anyOf(replicas.promoted(), late));
+        }
+    }
+
+    private void await(CompletableFuture<?> step) throws StartException, StorageException {
+        Waits.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
+        NodeStart.requireRunning(resources.lifecycle);
+    }
+
+    /** Completes after a delay, or earlier when the host stops. */
+    private CompletableFuture<Done> after(long delayNanos) {
+        CompletableFuture<Done> due = new CompletableFuture<>();
+        resources.timer.schedule(() -> due.complete(Done.DONE), delayNanos);
+        return due;
+    }
+
+    public GroupEngine<?, ?, ?> root() {
+        return root;
+    }
+
+    public ReplicaSet replicas() {
+        return replicas;
+    }
+
+    /** Starts a replica again, and replies once it has restored its snapshot. */
+    public void restart(ReplicaSlot slot, Reply<Done> reply) {
+        CompletableFuture<Optional<String>> outcome = slot.restart();
+        var unused = CompletableFuture.anyOf(outcome, after(root.settings().startTimeoutNanos()))
+                .thenRun(() -> {
+                    if (root.node().hasStopped()) {
+                        reply.failed(root.node().notRunning());
+                    } else if (outcome.isDone()) {
+                        outcome.join()
+                                .ifPresentOrElse(
+                                        reason -> reply.failed(Replies.refused(reason)), () -> reply.done(Done.DONE));
+                    } else {
+                        reply.failed(Replies.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
+                    }
+                });
+    }
+
+    /** Replies once each replica that has not stopped knows a leader. Looks ten times a tick. */
+    public void awaitLeaders(long deadlineNanos, Reply<Done> reply) {
+        Optional<String> missing = replicas.slots().stream()
+                .map(GroupReports::whyLeaderless)
+                .filter(Objects::nonNull)
+                .findFirst();
+        long leftNanos = deadlineNanos - resources.timing.nanoTime();
+        if (root.node().hasStopped()) {
+            reply.failed(root.node().notRunning());
+        } else if (missing.isEmpty()) {
+            reply.done(Done.DONE);
+        } else if (leftNanos <= 0) {
+            reply.failed(Replies.failure(Failure.Kind.NO_LEADER, missing.get()));
+        } else {
+            resources.timer.schedule(
+                    () -> awaitLeaders(deadlineNanos, reply),
+                    Math.min(leftNanos, Math.max(1, resources.timing.tickNanos() / 10)));
+        }
+    }
+
+    /** The status of some groups. Never fails, and works after the stop too. */
+    public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
+        long deadlineNanos = resources.timing.requestDeadlineNanos();
+        List<CompletableFuture<GroupStatus>> reports =
+                slots.stream().map(slot -> GroupReports.of(slot, deadlineNanos)).toList();
+        Promise<T> promise = root.callbacks().newUnguardedPromise();
+        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> promise.answer(summary.apply(
+                        reports.stream().map(CompletableFuture::join).toList())));
+        return promise;
+    }
+
+    /** Gives the number of leaders that have moved. */
+    public CompletableFuture<Integer> balanceLeaders() {
+        Promise<Integer> promise = root.requests().newPromise();
+        Reply<Integer> reply = root.requests().newRequest(promise, 0);
+        if (root.node().hasStopped()) {
+            reply.failed(root.node().notRunning());
+        } else {
+            placement.balanceLeaders(resources.timing.requestDeadlineNanos(), reply);
+        }
+        return promise;
+    }
+
+    /** Hands all leaderships over at once, stops the host, and waits until it is down. */
+    public void close() {
+        Waits.uninterruptibly(threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
+        resources.close("it was closed");
+    }
+}

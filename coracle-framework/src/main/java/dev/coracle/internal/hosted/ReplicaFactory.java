@@ -1,0 +1,200 @@
+package dev.coracle.internal.hosted;
+
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.placement.HostedMembership;
+import dev.coracle.internal.placement.Placement;
+import dev.coracle.internal.request.ForeignLeaders;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Clock;
+import dev.coracle.node.StorageException;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Assembles and starts replicas from what the host lends them. Thread-safe. */
+public final class ReplicaFactory {
+    private final Settings<?, ?, ?> host;
+    private final GroupContext root;
+    private final VersionGate rootGate;
+    private final RequestTimer timer;
+    private final Clock clock;
+    private final Endpoint network;
+    private final Placement placement;
+    private final HostFiles files;
+    private final World.Pools pools;
+    private final HostBudgets budgets;
+    private final ApplyGuard guard = new ApplyGuard();
+
+    /** Serves all groups without threads of their own, so that one task completes the futures of many. */
+    private final CallbackDispatcher sharedCallbacks;
+
+    /** Guarded by itself. */
+    private final SplittableRandom random;
+
+    /** @param host the settings of the host, with the skipped entries of all groups */
+    public ReplicaFactory(
+            Settings<?, ?, ?> host,
+            GroupEngine<?, ?, ?> rootGroup,
+            MemberResources rootResources,
+            Endpoint network,
+            Placement placement,
+            HostFiles files,
+            World.Pools pools,
+            HostBudgets budgets) {
+        this.host = host;
+        this.network = network;
+        this.placement = placement;
+        this.files = files;
+        this.pools = pools;
+        this.budgets = budgets;
+        root = rootGroup.context();
+        rootGate = rootGroup.gate();
+        timer = rootResources.timer;
+        clock = rootResources.timing.clock();
+        random = new SplittableRandom(root.random().nextLong());
+        sharedCallbacks = newCallbacks(pools.forGroup("callbacks", false));
+        guard.protect(rootGroup.callbacks());
+    }
+
+    private CallbackDispatcher newCallbacks(World.Threads threads) {
+        return guard.protect(new CallbackDispatcher(threads, host.callbackExecutor));
+    }
+
+    GroupThreads threadsOf(String group, boolean reserved) {
+        World.Threads threads = pools.forGroup(group, reserved);
+        return new GroupThreads(
+                threads,
+                reserved ? newCallbacks(threads) : sharedCallbacks,
+                new ApplicationQueue(threads.dependents(), timer));
+    }
+
+    /** Starts a replica without waiting for it. If that fails, the result is stopping, and has the reason. */
+    <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
+            GroupRow row, ReplicaRow placed, Settings<C, R, S> settings, GroupThreads threads) {
+        settings.applied = pools.observe(
+                new World.Replica(
+                        row.name(), row.id(), row.clusterId(), placed.memberId(), placed.key(), row.firstMembers()),
+                settings.machine);
+        settings.budgets = budgets.forGroup(row.id());
+        settings.skippedEntries = host.skippedEntries.stream()
+                .filter(entry -> entry.clusterId() == row.clusterId())
+                .toList();
+        ReplicaStorage storage = new ReplicaStorage(
+                files, placed.key(), settings.applied, row.traits().type());
+        MemberResources resources =
+                new MemberResources(settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
+        Lifecycle lifecycle = resources.lifecycle;
+        try {
+            AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
+            ReplicaContext context = newContext(
+                    row, placed, settings, storage, threads.queue(), () -> Objects.requireNonNull(assembled.get()));
+            GroupEngine<C, R, S> engine =
+                    new GroupEngine<>(settings, resources, new NodeSlot(placed.memberId(), lifecycle), context);
+            HostedMembership protocol = placement.protocol(row, engine, resources);
+            assembled.set(protocol);
+            guard.watch(engine.replica().tracker());
+            NodeStart nodeStart = engine.prepare();
+            engine.replica()
+                    .begin(Membership.requiring(Version.ofHosts(settings.isOnDisk())), engine.observer()::onMembership);
+            context.network()
+                    .set(network.get()
+                            .attach(
+                                    row.id(),
+                                    placed.memberId(),
+                                    row.clusterId(),
+                                    engine.transfers(),
+                                    new ReplicaCalls(engine.calls(), threads.queue())));
+            nodeStart.run(false);
+            protocol.start();
+            return new StartedReplica(
+                    lifecycle,
+                    storage,
+                    engine,
+                    CompletableFuture.anyOf(nodeStart.restored(), lifecycle.stopped()),
+                    CompletableFuture.anyOf(protocol.promoted(), lifecycle.stopped()));
+        } catch (StartException | StorageException | RuntimeException | Error e) {
+            lifecycle.fail(e);
+            return new StartedReplica(lifecycle, storage, null, lifecycle.stopped(), lifecycle.stopped());
+        }
+    }
+
+    private ReplicaContext newContext(
+            GroupRow row,
+            ReplicaRow placed,
+            Settings<?, ?, ?> settings,
+            ReplicaStorage storage,
+            ApplicationQueue queue,
+            Supplier<MembershipProtocol> protocol) {
+        GroupIdentity hosts = root.identity();
+        Endpoint view = new Endpoint();
+        return new ReplicaContext(
+                root,
+                new GroupIdentity(
+                        Dialect.NATIVE,
+                        row.clusterId(),
+                        hosts.clusterName(),
+                        Kinds.moreSpecific(settings.kind, row.traits().kind()),
+                        placed.memberId(),
+                        hosts.incarnation()),
+                new GroupContext.DialectRules(NativeFormat.INSTANCE, placement.rules(row), ForeignLeaders.NONE),
+                protocol,
+                newRandom(),
+                storage,
+                new ReplicaContacts(root.contacts(), row),
+                view,
+                new ReplicaCaller(view, queue),
+                new ReplicaVersions(settings.version(), root.versions(), rootGate));
+    }
+
+    /** Creates the parts of this host's client for a group. */
+    LocalClient newClient(ReplicaSlot slot, Settings<?, ?, ?> type, NodeSlot rootNode) {
+        HostRoute route = new HostRoute(
+                slot,
+                rootNode,
+                root.contacts(),
+                new ReplicaCaller(network, slot.threads().queue()),
+                timer,
+                Timing.of(host, clock));
+        return new LocalClient(
+                new PendingRequests(
+                        route,
+                        Math.max(type.maxPendingBytes, host.maxPendingBytes),
+                        host.budgets.openPending(type.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
+                        host.requestTimeout),
+                VersionGate.ofClient(route, () -> 0),
+                newRandom().nextLong());
+    }
+
+    private SplittableRandom newRandom() {
+        synchronized (random) {
+            return random.split();
+        }
+    }
+}

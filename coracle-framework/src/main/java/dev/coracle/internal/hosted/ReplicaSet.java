@@ -1,0 +1,124 @@
+package dev.coracle.internal.hosted;
+
+import dev.coracle.StopReason;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.node.StorageException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The slots of all groups that a host declares or that its catalogue records. Thread-safe. */
+public final class ReplicaSet {
+    private final NodeSlot root;
+    private final ReplicaFactory factory;
+    private final HostFiles files;
+    private final Function<GroupRow, @Nullable GroupPlan> undeclared;
+
+    /** By name. Changed while synchronized. */
+    private final SortedMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
+
+    /** Guarded by this. */
+    private boolean closed;
+
+    /** Whether a state of the catalogue has been followed. The root group's worker only. */
+    private boolean following;
+
+    /**
+     * Creates the slots of the declared groups.
+     *
+     * @param declared by the name of the group
+     * @param undeclared plans a group that only other hosts declare; null if its type is missing here
+     */
+    public ReplicaSet(
+            NodeSlot root,
+            ReplicaFactory factory,
+            HostFiles files,
+            Map<String, GroupPlan> declared,
+            Function<GroupRow, @Nullable GroupPlan> undeclared) {
+        this.root = root;
+        this.factory = factory;
+        this.files = files;
+        this.undeclared = undeclared;
+        declared.forEach((name, plan) -> slots.put(name, new ReplicaSlot(name, root.id(), plan, factory, files)));
+    }
+
+    /** Runs the replicas that a state of the catalogue places here, and drops all others. Called on the root group's worker. */
+    public synchronized void follow(CatalogueState state) throws StorageException {
+        if (closed) {
+            return;
+        }
+        if (!following) {
+            following = true;
+            files.storeShapes();
+            files.dropAllBut(state.groupsOn(root.id()).stream()
+                    .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
+                    .collect(Collectors.toSet()));
+        }
+        for (GroupRow row : state.groups().values()) {
+            slots.computeIfAbsent(
+                            row.name(), name -> new ReplicaSlot(name, root.id(), undeclared.apply(row), factory, files))
+                    .follow(row);
+        }
+    }
+
+    /** Reports the declared groups that do not exist as stopped. */
+    public void refuseMissing(String reason) {
+        slots.values().stream().filter(slot -> slot.row() == null).forEach(slot -> slot.refuse(reason, null));
+    }
+
+    /** Null if the group is neither declared nor recorded. */
+    public @Nullable ReplicaSlot slot(String name) {
+        return slots.get(name);
+    }
+
+    /** All slots, in the order of their names. */
+    public List<ReplicaSlot> slots() {
+        return List.copyOf(slots.values());
+    }
+
+    /** Creates the parts of this host's client for a group. */
+    public LocalClient newClient(ReplicaSlot slot, TypeSettings<?, ?, ?> type) {
+        return factory.newClient(slot, type.template(), root);
+    }
+
+    /** Completes when the replicas that have been placed so far have restored their snapshots, or are down. */
+    public CompletableFuture<?> restored() {
+        return forAll(slot -> slot.after(StartedReplica::restored));
+    }
+
+    /** Completes when the replicas that have been placed so far vote, or are down. */
+    public CompletableFuture<?> promoted() {
+        return forAll(slot -> slot.after(StartedReplica::promoted));
+    }
+
+    /** Hands all leaderships over at once. */
+    public CompletableFuture<?> handOver() {
+        return forAll(slot -> {
+            GroupEngine<?, ?, ?> running = slot.running();
+            return running == null
+                    ? CompletableFuture.completedFuture(Done.DONE)
+                    : running.leadership().handOver();
+        });
+    }
+
+    /** Stops all replicas for good. The future completes when they are down. */
+    public synchronized CompletableFuture<?> close(StopReason reason) {
+        closed = true;
+        return forAll(slot -> slot.close(reason));
+    }
+
+    private CompletableFuture<?> forAll(Function<ReplicaSlot, CompletableFuture<?>> step) {
+        return CompletableFuture.allOf(slots.values().stream().map(step).toArray(CompletableFuture<?>[]::new));
+    }
+}

@@ -1,0 +1,241 @@
+package dev.coracle.internal.hosted;
+
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.settings.Settings;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of one group on this host. It starts, stops and drops the group's replica as the catalogue's row changes. It does
+ * so on a worker of its own, since it calls the application and reads files. Thread-safe.
+ */
+public final class ReplicaSlot {
+    private final String name;
+    private final long host;
+    private final ReplicaFactory factory;
+    private final HostFiles files;
+    private final GroupThreads threads;
+    private final World.Worker worker;
+
+    /** Null if this host does not have the group's type. */
+    private final @Nullable GroupPlan plan;
+
+    /** Null until the catalogue has the group. */
+    private volatile @Nullable GroupRow row;
+
+    /** The replica that the files here belong to. Worker only. */
+    private @Nullable ReplicaRow placed;
+
+    /** The last start of {@link #placed}. Invariant: it is replaced only when it is down and has released its files. */
+    private volatile @Nullable StartedReplica started;
+
+    /** Why there is no start, if one was due. */
+    private volatile @Nullable String refusal;
+
+    /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
+    private boolean closed;
+
+    ReplicaSlot(String name, long host, @Nullable GroupPlan plan, ReplicaFactory factory, HostFiles files) {
+        this.name = name;
+        this.host = host;
+        this.plan = plan;
+        this.factory = factory;
+        this.files = files;
+        threads = factory.threadsOf(name, plan != null && plan.type().ownApplier());
+        worker = threads.threads()
+                .worker("coracle-start-" + name, thrown -> refuse(ApplicationCode.describe(thrown), thrown));
+    }
+
+    /** Called with each state of the catalogue that has the group. */
+    void follow(GroupRow current) {
+        if (!current.equals(row)) {
+            row = current;
+            worker.execute(this::update);
+        }
+    }
+
+    private void update() {
+        GroupRow current = Objects.requireNonNull(row);
+        ReplicaRow wanted = current.replicaOn(host);
+        ReplicaRow old = placed;
+        if (old != null && (wanted == null || wanted.key() != old.key()) && !maybeDrop(old)) {
+            return;
+        }
+        placed = wanted;
+        if (wanted != null && started == null && refusal == null) {
+            start(current, wanted);
+        }
+    }
+
+    /** Stops a replica that the catalogue has forgotten, and drops it if it is down. Otherwise updates again later. */
+    private boolean maybeDrop(ReplicaRow old) {
+        StartedReplica last = started;
+        if (last != null) {
+            last.lifecycle().stop(new StopReason(StopReason.Kind.REMOVED, "its host is no longer a voter", null));
+            CompletableFuture<?> pending = last.lifecycle().stopped().isDone()
+                    ? last.storage().released()
+                    : last.lifecycle().stopped();
+            if (!pending.isDone()) {
+                var unused = pending.whenComplete((done, failure) -> worker.execute(this::update));
+                return false;
+            }
+        }
+        synchronized (this) {
+            if (!closed) {
+                files.drop(old.key());
+            }
+        }
+        started = null;
+        refusal = null;
+        return true;
+    }
+
+    private void start(GroupRow current, ReplicaRow wanted) {
+        if (plan == null) {
+            refusal = "this host has no type \"" + current.traits().type()
+                    + "\". Declare the group, and start the host again; its files are kept";
+            return;
+        }
+        Settings<?, ?, ?> settings;
+        try {
+            settings = ApplicationCode.call(Supplier::get, plan.replicas());
+        } catch (ApplicationCode.FailedException e) {
+            refuse("its state machine or a listener cannot be created: " + e.getMessage(), e.thrown());
+            return;
+        }
+        String conflict =
+                current.traits().conflict(new GroupTraits(plan.type().name(), settings.kind, settings.isOnDisk()));
+        if (conflict != null) {
+            refuse("the group " + conflict, null);
+            return;
+        }
+        synchronized (this) {
+            if (!closed) {
+                started = factory.start(current, wanted, settings, threads);
+            }
+        }
+    }
+
+    /** Records why the replica does not start. */
+    void refuse(String reason, @Nullable Throwable cause) {
+        refusal = reason;
+        new MemberLog(name).error("its replica does not start: {}", reason, cause);
+    }
+
+    /** Starts the replica again if it has stopped. Completes with the reason why it does not run, if there is one. */
+    public CompletableFuture<Optional<String>> restart() {
+        CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
+        worker.execute(() -> restart(outcome));
+        return outcome;
+    }
+
+    private void restart(CompletableFuture<Optional<String>> outcome) {
+        StartedReplica last = started;
+        if (last != null && last.lifecycle().hasStopped()) {
+            if (!last.lifecycle().stopped().isDone()) {
+                var unused = last.lifecycle().stopped().thenRun(() -> worker.execute(() -> restart(outcome)));
+                return;
+            }
+            if (!last.storage().released().isDone()) {
+                outcome.complete(Optional.of("the state machine of \"" + name
+                        + "\" hangs, and may still write to its files; wait until it returns, or restart the process"));
+                return;
+            }
+            started = null;
+        }
+        if (row != null) {
+            refusal = null;
+            update();
+        }
+        var unused = after(StartedReplica::restored)
+                .thenRun(() -> outcome.complete(running() == null ? Optional.of(whyNotRunning()) : Optional.empty()));
+    }
+
+    /** Completes when the rows so far have been followed, and the replica, if there is one, has reached a stage. */
+    CompletableFuture<Done> after(Function<StartedReplica, CompletableFuture<?>> stage) {
+        CompletableFuture<Done> reached = new CompletableFuture<>();
+        worker.execute(() -> {
+            StartedReplica last = started;
+            if (last == null) {
+                reached.complete(Done.DONE);
+            } else {
+                var unused = stage.apply(last).thenRun(() -> reached.complete(Done.DONE));
+            }
+        });
+        return reached;
+    }
+
+    /** Stops the replica for good. The future completes when it is down. */
+    synchronized CompletableFuture<?> close(StopReason reason) {
+        closed = true;
+        worker.close();
+        StartedReplica last = started;
+        if (last == null) {
+            return CompletableFuture.completedFuture(Done.DONE);
+        }
+        last.lifecycle().stop(reason);
+        return last.lifecycle().stopped();
+    }
+
+    /** The replica; null unless it runs. */
+    public @Nullable GroupEngine<?, ?, ?> running() {
+        StartedReplica last = started;
+        return last == null || last.lifecycle().hasStopped() ? null : last.engine();
+    }
+
+    /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
+    @Nullable
+    String whyStopped() {
+        StartedReplica last = started;
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        return reason == null ? refusal : reason.text();
+    }
+
+    /** Why there is no {@link #running} replica, as a sentence that names the group. */
+    String whyNotRunning() {
+        String stopped = whyStopped();
+        if (stopped != null) {
+            return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
+        }
+        GroupRow current = row;
+        if (current == null) {
+            return "the group \"" + name + "\" has not been created yet, which needs a majority of the hosts";
+        }
+        return current.replicaOn(host) == null
+                ? "this host has no replica of \"" + name + "\" until it is a voter"
+                : "the replica of \"" + name + "\" on this host is starting";
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** The name of the group's type, as recorded or declared. */
+    public String type() {
+        GroupRow current = row;
+        return current != null
+                ? current.traits().type()
+                : Objects.requireNonNull(plan).type().name();
+    }
+
+    @Nullable
+    GroupRow row() {
+        return row;
+    }
+
+    GroupThreads threads() {
+        return threads;
+    }
+}

@@ -1,0 +1,108 @@
+package dev.coracle;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+
+/** Real hosts on the loopback interface. */
+final class Hosts implements AutoCloseable {
+    static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final GroupType<Long, Long, Sum> SUM = GroupType.of("sum", group -> new Sum(), Codec.int64(), Codec.int64());
+
+    static class Sum implements QueryableStateMachine<Long, Long> {
+        long total;
+
+        @Override
+        public Long apply(Long command) {
+            return total += command;
+        }
+
+        @Override
+        public Long query(Long question) {
+            return total;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            long pinned = total;
+            return out -> new DataOutputStream(out).writeLong(pinned);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            total = new DataInputStream(in).readLong();
+        }
+    }
+
+    private final Path directory;
+    private final Map<Integer, String> addresses = new TreeMap<>();
+    private final Map<Integer, RaftHost> hosts = new TreeMap<>();
+
+    Hosts(Path directory) {
+        this.directory = directory;
+    }
+
+    String address(int number) {
+        return addresses.computeIfAbsent(number, absent -> {
+            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                return "127.0.0.1:" + socket.getLocalPort();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    Path directory(int number) {
+        return directory.resolve("host" + number);
+    }
+
+    /** A host that founds a cluster alone, unless the caller changes that. */
+    RaftHostBuilder alone(int number) {
+        return RaftHost.builder()
+                .raftAddress(address(number))
+                .dataDirectory(directory(number))
+                .segmentBytes(1 << 20)
+                .tickInterval(Duration.ofMillis(20))
+                .requestTimeout(PATIENCE);
+    }
+
+    /** One of the three first hosts. */
+    RaftHostBuilder first(int number) {
+        return alone(number)
+                .members(IntStream.rangeClosed(1, 3)
+                        .mapToObj(id -> Member.voter(id, address(id)))
+                        .toList());
+    }
+
+    RaftHost start(int number, RaftHostBuilder builder) throws Exception {
+        RaftHost host = builder.start();
+        hosts.put(number, host);
+        return host;
+    }
+
+    void startThree(UnaryOperator<RaftHostBuilder> groups) throws Exception {
+        for (int number = 1; number <= 3; number++) {
+            start(number, groups.apply(first(number)));
+        }
+        hosts.values().forEach(host -> host.awaitLeaders(PATIENCE).join());
+    }
+
+    RaftHost get(int number) {
+        return hosts.get(number);
+    }
+
+    @Override
+    public void close() {
+        hosts.values().forEach(RaftHost::close);
+    }
+}
