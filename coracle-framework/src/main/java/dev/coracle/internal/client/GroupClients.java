@@ -8,8 +8,10 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.transport.ByteBudget;
@@ -82,12 +84,13 @@ public final class GroupClients {
     private final GroupLocator locator;
     private final Caller caller;
     private final Executor decoders;
+    private final RequestTimer timer;
     private final Duration timeout;
     private final ByteBudget bytes;
     private final ByteBudget calls = new ByteBudget(MAX_CALLS * GroupRoute.CALL_UNITS);
 
     /** Guarded by itself. */
-    private final Map<GroupRoute.Expected, Group> groups = new LinkedHashMap<>();
+    private final Map<ExpectedGroup, Group> groups = new LinkedHashMap<>();
 
     /**
      * Begins to watch the hosts that requests go to.
@@ -105,6 +108,7 @@ public final class GroupClients {
         this.root = root;
         this.caller = caller;
         this.decoders = decoders;
+        timer = new RequestTimer(worker);
         this.timeout = timeout;
         bytes = new ByteBudget(maxPendingBytes);
         locator = new GroupLocator(root.route(), caller, worker);
@@ -137,15 +141,20 @@ public final class GroupClients {
     }
 
     private Group group(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
-        GroupRoute.Expected expected = new GroupRoute.Expected(name, type.name(), type.template().kind, set, shards);
+        ExpectedGroup expected = new ExpectedGroup(name, type.name(), type.template().kind, set, shards);
         synchronized (groups) {
             return groups.computeIfAbsent(expected, same -> newGroup(expected, type.template().maxEntryBytes));
         }
     }
 
-    private Group newGroup(GroupRoute.Expected expected, long maxEntryBytes) {
-        GroupRoute route =
-                new GroupRoute(expected, root.route(), locator, caller, calls.open(GroupRoute.CALL_UNITS), decoders);
+    private Group newGroup(ExpectedGroup expected, long maxEntryBytes) {
+        GroupRoute route = new GroupRoute(
+                expected,
+                root.route(),
+                locator,
+                caller,
+                calls.open(GroupRoute.CALL_UNITS),
+                new ApplicationQueue(decoders, timer));
         PendingRequests requests = new PendingRequests(
                 new Origin(route, root.callbacks()),
                 Long.MAX_VALUE,
@@ -158,6 +167,7 @@ public final class GroupClients {
     /** Fails all requests, after the root's route has been closed. */
     public void close() {
         locator.close();
+        timer.close();
         List<Group> all;
         synchronized (groups) {
             all = List.copyOf(groups.values());

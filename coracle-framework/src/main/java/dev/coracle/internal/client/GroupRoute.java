@@ -3,11 +3,9 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.future.SerialQueue;
+import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.Route;
@@ -19,10 +17,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,87 +26,45 @@ import org.jspecify.annotations.Nullable;
  * the leader. It has no thread, timer or connection of its own. Thread-safe.
  */
 final class GroupRoute extends Route implements GroupLocator.Client {
-    /**
-     * For how long after a host has gone down no replica is asked to relay. It might still take that host for the leader, and
-     * the request would end with an unknown outcome. Afterwards the host may be out of reach for this client alone.
-     */
-    private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
-
     /** What a call takes from the budget of calls, which counts in bytes. */
     static final int CALL_UNITS = 1024;
-
-    /**
-     * The group that the application expects.
-     *
-     * @param set the name of the set of shards through which the group is used, or empty
-     * @param shards the size of that set, or 0 if it is not known
-     */
-    record Expected(String name, String type, String kind, String set, int shards) {
-        /** Why a group is not the expected one, or null if it is. */
-        @Nullable
-        String conflict(GroupLocations.Location location) {
-            GroupTraits traits = location.row().traits();
-            if (!traits.type().equals(type)) {
-                return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
-                        + "\". Use the hosts' GroupType";
-            }
-            if (!Kinds.match(traits.kind(), kind)) {
-                return "runs " + Kinds.describe(traits.kind()) + ", but this client expects " + Kinds.describe(kind)
-                        + ". Use the hosts' GroupType";
-            }
-            return shards == 0 || shards == location.shards()
-                    ? null
-                    : "is now one of " + location.shards() + " shards, not of " + shards + ". Open a new client";
-        }
-
-        String absence() {
-            return set.isEmpty()
-                    ? "there is no group \"" + name + "\". Correct the name, or declare it with RaftHostBuilder.group"
-                    : "there are no shards \"" + set
-                            + "\". Correct the name, or declare them with RaftHostBuilder.shards";
-        }
-    }
 
     /** A location that has been checked, and the cluster of hosts for which it holds. */
     private record Place(long rootId, GroupLocations.Location location) {}
 
-    private final Expected expected;
+    private final ExpectedGroup expected;
     private final ClientRoute root;
     private final GroupLocator locator;
+    private final HostChoice hosts;
     private final Caller caller;
     private final ByteBudget.Share calls;
 
     /** The replies that wait for the application's codec, which must not run on the network's threads. */
-    private final SerialQueue<Call> replies;
+    private final ApplicationQueue replies;
 
     private volatile @Nullable Place place;
-
-    /** The id of the leader's host, or 0. A hint: any thread that learns of another one overwrites it. */
-    private volatile long leaderHost;
-
-    /** The last host that could not serve this group. Without a leader, requests go to the one after it. */
-    private volatile long avoidedHost;
 
     private volatile String noLeaderReason = "no host has located it yet";
 
     GroupRoute(
-            Expected expected,
+            ExpectedGroup expected,
             ClientRoute root,
             GroupLocator locator,
             Caller caller,
             ByteBudget.Share calls,
-            Executor decoders) {
+            ApplicationQueue replies) {
         this.expected = expected;
         this.root = root;
         this.locator = locator;
+        this.hosts = new HostChoice(locator);
         this.caller = caller;
         this.calls = calls;
-        this.replies = new SerialQueue<>(decoders);
+        this.replies = replies;
     }
 
     @Override
     public String name() {
-        return expected.name;
+        return expected.name();
     }
 
     /** The size of the group's set of shards; 0 if it is in none, or has not been located. */
@@ -123,7 +76,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
     /** The hosts with replicas, with their ids as hosts; empty until the group has been located. */
     List<Member> members() {
         Place known = place;
-        long leader = leaderHost;
+        long leader = hosts.leader();
         return root.members().members().stream()
                 .filter(host -> known != null && known.location.row().replicaOn(host.id()) != null)
                 .map(host -> new Member(
@@ -158,7 +111,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
 
     @Override
     public boolean knowsLeader(long memberId) {
-        return ReplicaRow.hostOf(memberId) == leaderHost && leaderTarget() != null;
+        return ReplicaRow.hostOf(memberId) == hosts.leader() && hosts.leaderTarget() != null;
     }
 
     /** Fails the requests that are not on the network, after the root's route has been closed. */
@@ -181,12 +134,12 @@ final class GroupRoute extends Route implements GroupLocator.Client {
             return;
         }
         List<ReplicaRow> replicas = known.location.row().replicas();
-        HostTarget leader = leaderTarget();
-        HostTarget target = leader != null ? leader : otherTarget(replicas);
+        HostTarget leader = hosts.leaderTarget();
+        HostTarget target = leader != null ? leader : hosts.otherTarget(replicas);
         if (target == null) {
             awaitLookup(attempt, "none of its hosts can be reached: " + noLeaderReason);
         } else if (!root.maybeFailForRestore(attempt, known.rootId)) {
-            new Call(attempt, known, target, leftNanos).send(mayRelay(replicas));
+            new Call(attempt, known, target, leftNanos).send(hosts.mayRelay(replicas));
         }
     }
 
@@ -200,49 +153,10 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         return "group \"" + name() + "\": " + text;
     }
 
-    private @Nullable HostTarget leaderTarget() {
-        HostTarget target = locator.host(leaderHost);
-        return target != null && target.isUp() ? target : null;
-    }
-
-    private @Nullable HostTarget otherTarget(List<ReplicaRow> replicas) {
-        long avoided = avoidedHost;
-        HostTarget first = null;
-        for (ReplicaRow replica : replicas) {
-            HostTarget target = locator.host(replica.host());
-            if (target != null && target.isUp()) {
-                if (target.id > avoided) {
-                    return target;
-                }
-                first = first == null ? target : first;
-            }
-        }
-        return first;
-    }
-
-    private boolean mayRelay(List<ReplicaRow> replicas) {
-        for (ReplicaRow replica : replicas) {
-            HostTarget target = locator.host(replica.host());
-            if (target != null && target.wentDownWithin(RELAY_DELAY_NANOS)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private void onLeader(long host) {
-        if (leaderHost != host) {
-            leaderHost = host;
-        }
-    }
-
     /** Records that a host cannot serve this group at present. */
     private void avoid(HostTarget target, String reason) {
         noLeaderReason = reason;
-        avoidedHost = target.id;
-        if (leaderHost == target.id) {
-            leaderHost = 0;
-        }
+        hosts.avoid(target);
         locator.request(this);
     }
 
@@ -261,9 +175,9 @@ final class GroupRoute extends Route implements GroupLocator.Client {
                 }
                 Place before = place;
                 place = new Place(rootId, location);
-                boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != leaderHost;
+                boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != hosts.leader();
                 if (newLeader) {
-                    leaderHost = location.leaderHost();
+                    hosts.onLeader(location.leaderHost());
                 }
                 if (newLeader || before == null || before.rootId != rootId) {
                     wakeAll();
@@ -293,24 +207,48 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         };
     }
 
-    /** One try. It is pending at its target until its reply is about to be decoded. */
-    private final class Call extends HostTarget.Call implements Runnable {
+    /** A result that waits for the application's codec. */
+    private final class Decoding implements ApplicationQueue.Task {
+        private final Attempt<?> attempt;
+        private final byte[] reply;
+        private final long leader;
+
+        Decoding(Attempt<?> attempt, byte[] reply, long leader) {
+            this.attempt = attempt;
+            this.reply = reply;
+            this.leader = leader;
+        }
+
+        @Override
+        public void run() {
+            if (nanoTime() - attempt.deadlineNanos() < 0) {
+                attempt.onReply(reply, leader);
+            } else {
+                abandon();
+            }
+        }
+
+        @Override
+        public void abandon() {
+            attempt.giveUp(new Failure(Failure.Kind.TIMED_OUT, leader, "the codec did not decode the result in time"));
+        }
+    }
+
+    /** One try. */
+    private final class Call extends HostTarget.Call {
         private final Attempt<?> attempt;
         private final Place known;
         private final HostTarget target;
         private final long tryNanos;
 
         /** The leader's host as it was known when the request was sent, or 0. */
-        private final long believedLeader = leaderHost;
+        private final long believedLeader = hosts.leader();
 
         /** Null until the request is handed to the network. */
         private volatile @Nullable CompletableFuture<byte[]> sent;
 
         /** Set before {@link #sent} is read, and read after that is set, so that one side cancels the request. */
         private volatile boolean ended;
-
-        /** The leader's reply; null until it has arrived. */
-        private volatile byte @Nullable [] reply;
 
         /** The ticks that have found the call pending. Confined to the worker. */
         private int ticks;
@@ -364,30 +302,24 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         @Override
         protected void onReply(byte[] bytes) {
             target.onReply();
-            TaskCodec.Relayed relayed = TaskCodec.Relayed.decode(bytes);
-            byte[] answer = relayed == null ? bytes : relayed.reply();
-            long leader = relayed == null ? target.id : ReplicaRow.hostOf(relayed.leader());
-            Failure failure = ClientTarget.failureIn(answer);
-            if (failure == null) {
-                onLeader(leader);
-                reply = answer;
-                replies.add(this);
-            } else if (maybeEnd()) {
-                learnFrom(failure);
-                if (relayed != null && failure.kind() == Failure.Kind.UNKNOWN) {
-                    // The relay has lost its own call to the leader.
-                    root.onLost(attempt, leader, failure);
-                } else {
-                    attempt.onReply(answer, leader);
-                }
+            if (!maybeEnd()) {
+                return;
             }
-        }
-
-        /** Decodes the reply. */
-        @Override
-        public void run() {
-            if (maybeEnd()) {
-                attempt.onReply(Objects.requireNonNull(reply), leaderHost);
+            TaskCodec.Relayed relayed = TaskCodec.Relayed.decode(bytes);
+            byte[] reply = relayed == null ? bytes : relayed.reply();
+            long leader = relayed == null ? target.id : ReplicaRow.hostOf(relayed.leader());
+            Failure failure = ClientTarget.failureIn(reply);
+            if (failure == null) {
+                hosts.onLeader(leader);
+                replies.add(new Decoding(attempt, reply, leader));
+                return;
+            }
+            learnFrom(failure);
+            if (relayed != null && failure.kind() == Failure.Kind.UNKNOWN) {
+                // The relay has lost its own call to the leader.
+                root.onLost(attempt, leader, failure);
+            } else {
+                attempt.onReply(reply, leader);
             }
         }
 
@@ -413,7 +345,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
             switch (failure.kind()) {
                 case NOT_LEADER -> {
                     avoid(target, failure.text());
-                    onLeader(ReplicaRow.hostOf(failure.leader()));
+                    hosts.onLeader(ReplicaRow.hostOf(failure.leader()));
                 }
                 case NO_LEADER, STOPPED -> avoid(target, failure.text());
                 default -> {}
@@ -425,22 +357,14 @@ final class GroupRoute extends Route implements GroupLocator.Client {
          * would add to the load. A query may be what keeps a state machine busy, so it waits for its replica's own refusal.
          */
         @Override
-        void check(long nowNanos, long silentNanos) {
-            if (reply != null) {
-                if (!ended && isOverdue(nowNanos)) {
-                    String late = "the codec did not decode the result in time";
-                    replies.removeIf(call -> call.isOverdue(nowNanos))
-                            .forEach(call -> call.abandon(Failure.Kind.TIMED_OUT, late, call.attempt::giveUp));
-                }
-                return;
-            }
+        void check(long silentNanos) {
             LeaderTask<?> task = attempt.task();
             boolean silent = silentNanos >= 2 * ClientTarget.PING_TICKS * ClientTarget.TICK_NANOS;
             if (++ticks <= ClientTarget.PING_TICKS || (task.mayWait() && !silent)) {
                 return;
             }
             locator.request(GroupRoute.this);
-            HostTarget leader = leaderTarget();
+            HostTarget leader = hosts.leaderTarget();
             boolean replaced = leader != null && !leader.equals(target) && leader.id != believedLeader;
             String text = target.address + ": no answer in time";
             if (task.isIdempotent() && silent && (replaced || silentNanos >= tryNanos)) {
@@ -448,10 +372,6 @@ final class GroupRoute extends Route implements GroupLocator.Client {
             } else if (task.isIdempotent() && replaced && !task.isReadOnly()) {
                 abandon(Failure.Kind.TIMED_OUT, text, attempt::failed);
             }
-        }
-
-        private boolean isOverdue(long nowNanos) {
-            return nowNanos - attempt.deadlineNanos() >= 0;
         }
 
         @Override

@@ -20,7 +20,7 @@ final class HostTarget {
         }
 
         /** Called by the worker in each tick, with the time for which the host has been silent. */
-        abstract void check(long nowNanos, long silentNanos);
+        abstract void check(long silentNanos);
 
         /** Called when the client is closed. */
         abstract void close();
@@ -124,8 +124,7 @@ final class HostTarget {
         if (down || silentTicks >= ClientTarget.PING_TICKS) {
             ping();
         }
-        long nowNanos = root.nanoTime();
-        calls.forEach(call -> call.check(nowNanos, silentTicks * ClientTarget.TICK_NANOS));
+        calls.forEach(call -> call.check(silentTicks * ClientTarget.TICK_NANOS));
     }
 
     private void ping() {

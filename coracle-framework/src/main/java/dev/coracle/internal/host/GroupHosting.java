@@ -146,7 +146,15 @@ final class GroupHosting implements Hosting {
 
     @Override
     public CallHandler calls(CallHandler root) {
-        return new RootCalls(root);
+        Parts host = parts();
+        return new HostCalls(
+                root,
+                catalogue::state,
+                host.root().node(),
+                host.root().view(),
+                host.replicas(),
+                host.placement(),
+                world.clock());
     }
 
     @Override

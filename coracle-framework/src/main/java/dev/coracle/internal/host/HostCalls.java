@@ -7,14 +7,20 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.hosted.GroupReports;
+import dev.coracle.internal.hosted.ReplicaSet;
+import dev.coracle.internal.hosted.ReplicaSlot;
+import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.placement.Placement;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
-import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.ArrayList;
@@ -29,29 +35,32 @@ final class HostCalls implements CallHandler {
 
     private static final long MAX_BALANCE_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    /** What the host knows about its replicas, and does with them. No method may block. */
-    interface Groups {
-        /** The id of the host that leads a group, or 0 if this host knows none. */
-        long leaderHost(String name);
-
-        HostStatus status();
-
-        /** Replies how many leaders have moved. */
-        void balanceLeaders(long deadlineNanos, Reply<Integer> reply);
-    }
+    /** How long a status waits for the node of a replica. */
+    private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final CallHandler next;
     private final Supplier<CatalogueState> catalogue;
     private final NodeSlot root;
-    private final Groups groups;
+    private final MemberView hosts;
+    private final ReplicaSet replicas;
+    private final Placement placement;
     private final Clock clock;
 
     /** @param next the root group's handler */
-    HostCalls(CallHandler next, Supplier<CatalogueState> catalogue, NodeSlot root, Groups groups, Clock clock) {
+    HostCalls(
+            CallHandler next,
+            Supplier<CatalogueState> catalogue,
+            NodeSlot root,
+            MemberView hosts,
+            ReplicaSet replicas,
+            Placement placement,
+            Clock clock) {
         this.next = next;
         this.catalogue = catalogue;
         this.root = root;
-        this.groups = groups;
+        this.hosts = hosts;
+        this.replicas = replicas;
+        this.placement = placement;
         this.clock = clock;
     }
 
@@ -74,7 +83,7 @@ final class HostCalls implements CallHandler {
         try {
             switch (kind) {
                 case CallKind.LOCATE -> locate(GroupLocations.readRequest(new ByteReader(request)), responder);
-                case CallKind.HOST_STATUS -> responder.answer(HostStatusCall.encode(groups.status()));
+                case CallKind.HOST_STATUS -> status(responder);
                 case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request).int64("leftNanos"), responder);
                 default -> next.handle(from, kind, request, responder);
             }
@@ -114,15 +123,27 @@ final class HostCalls implements CallHandler {
             GroupRow row = state.group(name);
             if (row != null) {
                 int shards = state.shards().getOrDefault(name.substring(0, Math.max(0, name.indexOf('/'))), 0);
-                found.add(new GroupLocations.Location(row, groups.leaderHost(name), shards));
+                found.add(new GroupLocations.Location(row, leaderHost(name), shards));
             }
         }
         return found;
     }
 
+    private long leaderHost(String group) {
+        ReplicaSlot slot = replicas.slot(group);
+        GroupEngine<?, ?, ?> running = slot == null ? null : slot.running();
+        return running == null ? 0 : ReplicaRow.hostOf(running.node().leader());
+    }
+
+    private void status(Responder responder) {
+        var unused = GroupReports.ofAll(replicas.slots(), clock.nanoTime() + STATUS_NANOS)
+                .thenAccept(groups ->
+                        responder.answer(HostStatusCall.encode(new HostStatus(root.id(), hosts.members(), groups))));
+    }
+
     private void balanceLeaders(long leftNanos, Responder responder) throws MalformedException {
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-        groups.balanceLeaders(
+        placement.balanceLeaders(
                 clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS),
                 Replies.of(
                         moved -> responder.answer(new ByteWriter().int32(moved).toByteArray()), failure -> {

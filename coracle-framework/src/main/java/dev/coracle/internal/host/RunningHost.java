@@ -176,13 +176,9 @@ public final class RunningHost {
 
     /** The status of some groups. Never fails, and works after the stop too. */
     public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
-        long deadlineNanos = resources.timing.requestDeadlineNanos();
-        List<CompletableFuture<GroupStatus>> reports =
-                slots.stream().map(slot -> GroupReports.of(slot, deadlineNanos)).toList();
         Promise<T> promise = root.callbacks().newUnguardedPromise();
-        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
-                .thenRun(() -> promise.answer(summary.apply(
-                        reports.stream().map(CompletableFuture::join).toList())));
+        var unused = GroupReports.ofAll(slots, resources.timing.requestDeadlineNanos())
+                .thenAccept(groups -> promise.answer(summary.apply(groups)));
         return promise;
     }
 

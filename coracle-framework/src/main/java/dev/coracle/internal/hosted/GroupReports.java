@@ -21,6 +21,14 @@ public final class GroupReports {
 
     private GroupReports() {}
 
+    /** Completes with the status of several groups by the deadline, and never fails. */
+    public static CompletableFuture<List<GroupStatus>> ofAll(List<ReplicaSlot> slots, long deadlineNanos) {
+        List<CompletableFuture<GroupStatus>> reports =
+                slots.stream().map(slot -> of(slot, deadlineNanos)).toList();
+        return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
+    }
+
     /** Completes with a group's status by the deadline, and never fails. Only a leader's node is asked. */
     public static CompletableFuture<GroupStatus> of(ReplicaSlot slot, long deadlineNanos) {
         GroupEngine<?, ?, ?> engine = slot.running();

@@ -8,6 +8,7 @@ import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.OverrunWatchdog;
 import dev.coracle.internal.request.RemoteReply;

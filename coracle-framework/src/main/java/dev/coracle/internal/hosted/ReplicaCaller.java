@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosted;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;

@@ -3,11 +3,13 @@ package dev.coracle.internal.hosted;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.member.GroupCalls;
+import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.CallHandler.Responder;
 
 /** Serves the calls to a hosted replica. Commands go through the group's queue, since the application's code checks them. */
 public final class ReplicaCalls implements CallHandler {

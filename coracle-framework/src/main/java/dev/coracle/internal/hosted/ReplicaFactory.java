@@ -19,6 +19,7 @@ import dev.coracle.internal.member.NodeStart;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.placement.HostedMembership;
 import dev.coracle.internal.placement.Placement;
+import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.ForeignLeaders;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;

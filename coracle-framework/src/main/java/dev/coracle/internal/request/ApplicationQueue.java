@@ -1,6 +1,5 @@
-package dev.coracle.internal.hosted;
+package dev.coracle.internal.request;
 
-import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.node.transport.Burst;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -12,20 +11,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one group's codecs and checks away from the threads of the network, which all groups share. It takes one thread at most,
- * however long they block. The transport's limits on open requests bound its length. Thread-safe.
+ * however long they block. The limits on open requests bound its length. Thread-safe.
  */
-final class ApplicationQueue {
+public final class ApplicationQueue {
     /** How long a task may block before those behind it are abandoned. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** After so many tasks, other groups get the thread. */
     private static final int TASKS_PER_TURN = 256;
 
-    static final String BLOCKED =
+    public static final String BLOCKED =
             "the group's codec or command check has not returned for a second; they must not block";
 
     /** Exactly one of the methods is called. */
-    interface Task {
+    public interface Task {
         void run();
 
         void abandon();
@@ -41,12 +40,12 @@ final class ApplicationQueue {
     /** The task that runs, or null. */
     private volatile @Nullable Task running;
 
-    ApplicationQueue(Executor executor, RequestTimer timer) {
+    public ApplicationQueue(Executor executor, RequestTimer timer) {
         this.executor = executor;
         this.timer = timer;
     }
 
-    void add(Task task) {
+    public void add(Task task) {
         tasks.add(task);
         watch();
         if (!draining.get() && !Burst.defer(start)) {

@@ -1,0 +1,37 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.rpc.GroupLocations;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The group that the application expects.
+ *
+ * @param set the name of the set of shards through which the group is used, or empty
+ * @param shards the size of that set, or 0 if it is not known
+ */
+record ExpectedGroup(String name, String type, String kind, String set, int shards) {
+    /** Why a group is not the expected one, or null if it is. */
+    @Nullable
+    String conflict(GroupLocations.Location location) {
+        GroupTraits traits = location.row().traits();
+        if (!traits.type().equals(type)) {
+            return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
+                    + "\". Use the hosts' GroupType";
+        }
+        if (!Kinds.match(traits.kind(), kind)) {
+            return "runs " + Kinds.describe(traits.kind()) + ", but this client expects " + Kinds.describe(kind)
+                    + ". Use the hosts' GroupType";
+        }
+        return shards == 0 || shards == location.shards()
+                ? null
+                : "is now one of " + location.shards() + " shards, not of " + shards + ". Open a new client";
+    }
+
+    String absence() {
+        return set.isEmpty()
+                ? "there is no group \"" + name + "\". Correct the name, or declare it with RaftHostBuilder.group"
+                : "there are no shards \"" + set + "\". Correct the name, or declare them with RaftHostBuilder.shards";
+    }
+}

@@ -1,0 +1,93 @@
+package dev.coracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.status.HostStatusCall;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The bytes between a {@link HostClient} and a host, which never change. */
+class HostRepliesTest {
+    private static final long SEED = 20_261_228;
+    private static final HexFormat HEX = HexFormat.of();
+
+    private static final String REQUEST = "00000002000000016100000003632f31";
+    private static final String LOCATIONS =
+            "01000000010000005800000000000000020000000400000000000000000500000003632f3100000001740000000573746f72"
+                    + "6501000000000000004d00000001000000000000000200000000000000010000000000000002000000000000000900";
+    private static final String STATUS =
+            "00000000000000020000000100000000000000020100000003683a3100000001000000500000000161000000017400000000"
+                    + "0000004d02000000000000000300000000000000040000000000000006000000000000000500000002000000000000000200"
+                    + "00000000000003ffffffff0000000178";
+    private static final String RELAYED = "02000000010000000301";
+
+    @Test
+    void aLookup() throws MalformedException {
+        List<String> names = List.of("a", "c/1");
+        assertThat(HEX.formatHex(GroupLocations.request(names))).isEqualTo(REQUEST);
+        assertThat(GroupLocations.readRequest(new ByteReader(HEX.parseHex(REQUEST))))
+                .isEqualTo(names);
+
+        GroupRow row = new GroupRow(
+                5,
+                "c/1",
+                new GroupTraits("t", "store", true),
+                77,
+                List.of(2L),
+                0,
+                List.of(new ReplicaRow(2, 9, false)));
+        GroupLocations locations = new GroupLocations(List.of(new GroupLocations.Location(row, 2, 4)), true);
+        assertThat(HEX.formatHex(locations.encode())).isEqualTo(LOCATIONS);
+        assertThat(GroupLocations.decode(HEX.parseHex(LOCATIONS + "ff"))).isEqualTo(locations);
+    }
+
+    @Test
+    void aStatus() throws MalformedException {
+        HostStatus status = new HostStatus(
+                2,
+                List.of(Member.voter(2, "h:1")),
+                List.of(new GroupStatus(
+                        "a", "t", 77, GroupStatus.State.STOPPED, 3, 4, 6, 5, List.of(2L, 3L), -1, Optional.of("x"))));
+        assertThat(HEX.formatHex(HostStatusCall.encode(status))).isEqualTo(STATUS);
+        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS + "ff"))).isEqualTo(status);
+    }
+
+    @Test
+    void aRelayedReply() {
+        assertThat(HEX.formatHex(new TaskCodec.Relayed(1L << 32 | 3, new byte[] {1}).encode()))
+                .isEqualTo(RELAYED);
+        TaskCodec.Relayed read = TaskCodec.Relayed.decode(HEX.parseHex(RELAYED));
+        assertThat(read.leader()).isEqualTo(1L << 32 | 3);
+        assertThat(read.reply()).containsExactly(1);
+        assertThat(TaskCodec.Relayed.decode(HEX.parseHex("01000000010000000301")))
+                .isNull();
+    }
+
+    @Test
+    void damagedBytesGiveAValueOrARefusal() {
+        mutate(REQUEST, bytes -> GroupLocations.readRequest(new ByteReader(bytes)));
+        mutate(LOCATIONS, GroupLocations::decode);
+        mutate(STATUS, HostStatusCall::decode);
+    }
+
+    private static void mutate(String sound, Calls.Decoder<?> decoder) {
+        new Mutations("replies of hosts", SEED).read(HEX.parseHex(sound), 3000, 256 << 10, bytes -> {
+            try {
+                return decoder.decode(bytes) != null;
+            } catch (MalformedException e) {
+                return false;
+            }
+        });
+    }
+}
