@@ -38,18 +38,6 @@ public final class NativeMembership implements RootProtocol {
             LeaderSearch search,
             MovedMemberSearch movedSearch,
             Departure departure,
-            boolean learner) {
-        this(replica, directory, announcer, promotion, search, movedSearch, departure, learner, false);
-    }
-
-    public NativeMembership(
-            Replica<?, ?> replica,
-            DataDirectory directory,
-            Announcer announcer,
-            Promotion promotion,
-            LeaderSearch search,
-            MovedMemberSearch movedSearch,
-            Departure departure,
             boolean learner,
             boolean host) {
         this.replica = replica;

@@ -60,7 +60,7 @@ final class LeaderClaim {
         if (view.term() > 1 || view.leader() != RawNode.NONE || endNanos - timing.nanoTime() <= 0) {
             return;
         }
-        if (view.role() != RoleName.CANDIDATE && view.applied() > 0) {
+        if (view.role() != RoleName.CANDIDATE && view.applied() >= Math.max(1, view.commit())) {
             node.campaign(timing.nanoTime() + timing.tickNanos(), Replies.ignored());
         }
         worker.schedule(

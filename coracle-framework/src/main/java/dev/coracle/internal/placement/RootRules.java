@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * when every group has removed its replica there, after a check of its own.
  */
 public final class RootRules extends NativeLeaderRules {
-    /** After a shorter wait the request is not tried again, since a timeout would replace the reason for the failure. */
-    private static final long LAST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The time that a wait leaves for a last try, whose failure is final. Otherwise a timeout would replace its reason. */
+    private static final long LAST_TRY_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
     private static final int MAX_NAMED_GROUPS = 5;
 
@@ -48,13 +48,14 @@ public final class RootRules extends NativeLeaderRules {
 
     @Override
     public void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
-        long waitNanos = Math.max(0, deadlineNanos - local.clock().nanoTime());
+        long leftNanos = Math.max(0, deadlineNanos - local.clock().nanoTime());
         Release release = new Release(ids, reply);
         catalogue.addListener(release);
         release.run();
         if (!release.ended.get()) {
-            Failure.Kind kind = waitNanos < LAST_WAIT_NANOS ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
-            local.timer().schedule(() -> release.expire(kind), waitNanos);
+            boolean last = leftNanos < 2 * LAST_TRY_NANOS;
+            Failure.Kind kind = last ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
+            local.timer().schedule(() -> release.expire(kind), last ? leftNanos / 2 : leftNanos - LAST_TRY_NANOS);
         }
     }
 
