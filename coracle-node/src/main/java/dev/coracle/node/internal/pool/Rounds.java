@@ -13,12 +13,20 @@ public final class Rounds extends AgentPool implements Agent {
     /** The second call usually finds nothing to do, which saves a further round. */
     private static final int CALLS_PER_TURN = 2;
 
+    /** A round of more agents than this shows that the host is busy. */
+    private static final int BUSY_AGENTS = 8;
+
+    private static final long BUSY_NANOS = 10_000_000;
+
     private final String name;
     private final boolean acceptsHelp;
     private final Runnable endOfRound;
     private final Consumer<Throwable> onError;
 
     private volatile Runnable wakeUp = () -> {};
+
+    /** Until then nobody helps. Long rounds would keep helpers from their own work, and many short ones cost a flush each. */
+    private volatile long busyUntilNanos;
 
     /** Lets the caller run a round, now or at the end of its {@link Burst}. Only wakes if that was never offered. */
     private volatile Runnable help = () -> wakeUp.run();
@@ -35,6 +43,7 @@ public final class Rounds extends AgentPool implements Agent {
         this.acceptsHelp = acceptsHelp;
         this.endOfRound = endOfRound;
         this.onError = onError;
+        this.busyUntilNanos = clock.nanoTime();
     }
 
     /** Like {@link #add}, and lets those who {@linkplain Agent#onHelp help} the agent run a round. */
@@ -69,7 +78,13 @@ public final class Rounds extends AgentPool implements Agent {
         synchronized (lock) {
             while (maybeFireTimer(nowNanos)) {}
             round = first;
-            while (takeFirst() != null) {}
+            int count = 0;
+            while (takeFirst() != null) {
+                count++;
+            }
+            if (count > BUSY_AGENTS) {
+                busyUntilNanos = nowNanos + BUSY_NANOS;
+            }
         }
         if (round == null) {
             return 0;
@@ -123,12 +138,12 @@ public final class Rounds extends AgentPool implements Agent {
 
             @Override
             public void flushAtEnd() {
-                runRound.run();
+                (busyUntilNanos - clock.nanoTime() > 0 ? wakeUp : runRound).run();
             }
         };
         help = () -> {
             if (!Burst.deferBehindOthers(round)) {
-                runRound.run();
+                round.flushAtEnd();
             }
         };
     }

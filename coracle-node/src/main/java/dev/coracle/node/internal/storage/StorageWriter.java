@@ -110,6 +110,7 @@ public final class StorageWriter extends NodeAgent {
             return !lifecycle.hasStopped() && append();
         } catch (Throwable cause) {
             lifecycle.fail(cause);
+            wakeLoop.run();
             return false;
         }
     }

@@ -1,0 +1,564 @@
+package dev.coracle.node.internal.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.management.ThreadMXBean;
+import dev.coracle.node.Agent;
+import dev.coracle.node.AgentRunner;
+import dev.coracle.node.Clock;
+import dev.coracle.node.internal.pool.AgentPool.Handle;
+import dev.coracle.node.transport.Burst;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The clock stands still unless a test moves it. Real time only decides how soon a sleeping thread notices. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class AgentPoolTest {
+    private static final long MILLI = 1_000_000;
+    private static final long NO_LIMIT = Long.MAX_VALUE;
+    private static final long KEEP_ALIVE = 10 * MILLI;
+
+    enum Kind {
+        ROUNDS,
+        GROWING
+    }
+
+    private final AtomicLong time = new AtomicLong();
+    private final List<Thread> threads = new CopyOnWriteArrayList<>();
+    private final List<Throwable> errors = new CopyOnWriteArrayList<>();
+    private final List<String> events = new CopyOnWriteArrayList<>();
+    private final List<Probe> probes = new ArrayList<>();
+    private final AtomicInteger failingStarts = new AtomicInteger();
+
+    /** Agents block on this until the test opens it. */
+    private final CompletableFuture<Boolean> gate = new CompletableFuture<>();
+
+    private Clock clock = time::get;
+    private AgentPool pool;
+    private Runnable closePool = () -> {};
+
+    private final class Probe implements Agent {
+        private final AtomicInteger calls = new AtomicInteger();
+        private volatile IntSupplier work = () -> 0;
+        private volatile long dueNanos = NO_LIMIT;
+        private Runnable wake;
+        private Runnable help = () -> wake.run();
+        private Handle handle;
+
+        @Override
+        public int doWork(long nowNanos) {
+            calls.incrementAndGet();
+            if (nowNanos >= dueNanos) {
+                dueNanos = NO_LIMIT;
+            }
+            return work.getAsInt();
+        }
+
+        @Override
+        public long restNanos(long nowNanos) {
+            return dueNanos == NO_LIMIT ? NO_LIMIT : dueNanos - nowNanos;
+        }
+
+        @Override
+        public String name() {
+            return "probe";
+        }
+
+        @Override
+        public void onWork(Runnable wakeUp) {
+            wake = wakeUp;
+        }
+
+        @Override
+        public void onHelp(Runnable newHelp) {
+            help = newHelp;
+        }
+
+        Probe does(Runnable action) {
+            work = () -> {
+                action.run();
+                return 0;
+            };
+            return this;
+        }
+
+        Probe add() {
+            handle = pool instanceof Rounds rounds
+                    ? rounds.addWithHelp(this, NO_LIMIT, errors::add)
+                    : pool.add(this, NO_LIMIT, errors::add);
+            probes.add(this);
+            return this;
+        }
+
+        /** Adds this agent, and waits until the pool is idle after its first turn. */
+        Probe addAndRest() {
+            add().awaitCalls(1);
+            awaitIdle();
+            return this;
+        }
+
+        Probe awaitCalls(int count) {
+            await(() -> calls.get() >= count);
+            return this;
+        }
+    }
+
+    private Thread newThread(Runnable body) {
+        Thread thread = new Thread(body) {
+            @Override
+            public synchronized void start() {
+                if (failingStarts.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+                    throw new OutOfMemoryError("unable to create native thread");
+                }
+                super.start();
+            }
+        };
+        thread.setDaemon(true);
+        threads.add(thread);
+        return thread;
+    }
+
+    /** Starts a pool that runs agents on one thread. */
+    private void start(Kind kind) {
+        if (kind == Kind.ROUNDS) {
+            Rounds rounds = new Rounds("rounds", clock, true, () -> {}, errors::add);
+            AgentRunner runner = AgentRunner.start("rounds", rounds, clock, AgentPool.FOREVER_NANOS, errors::add);
+            pool = rounds;
+            closePool = runner::close;
+        } else {
+            startGrowing(1, 1);
+        }
+    }
+
+    /** Creates rounds that only the test runs. */
+    private Rounds manualRounds(Runnable endOfRound) {
+        Rounds rounds = new Rounds("rounds", clock, true, endOfRound, errors::add);
+        rounds.onHelp(() -> rounds.doWork(clock.nanoTime()));
+        pool = rounds;
+        return rounds;
+    }
+
+    private void startGrowing(int base, int max) {
+        GrowingPool growing = new GrowingPool(this::newThread, clock, base, max, KEEP_ALIVE);
+        pool = growing;
+        closePool = growing::close;
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        while (!condition.getAsBoolean()) {
+            assertThat(deadline - System.nanoTime()).as("time left to wait").isPositive();
+            Thread.yield();
+        }
+    }
+
+    /** Waits until no agent is ready, and each thread sleeps in the pool. */
+    private void awaitIdle() {
+        await(() -> {
+            synchronized (pool.lock) {
+                return pool.first == null
+                        && (!(pool instanceof Rounds) || probes.stream().allMatch(each -> each.handle.runner() == null))
+                        && threads.stream().allMatch(each -> !each.isAlive() || LockSupport.getBlocker(each) == pool);
+            }
+        });
+    }
+
+    private long liveThreads() {
+        return threads.stream().filter(Thread::isAlive).count();
+    }
+
+    private Probe blocker() {
+        return new Probe().does(gate::join);
+    }
+
+    @AfterEach
+    @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void closingThePoolEndsItsThreads() {
+        gate.complete(true);
+        probes.forEach(probe -> probe.handle.withdraw());
+        closePool.run();
+        await(() -> liveThreads() == 0);
+        assertThat(errors).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aWakeUpDuringATurnCausesAnotherCall(Kind kind) {
+        start(kind);
+        Probe probe = blocker().add().awaitCalls(1);
+        probe.wake.run();
+        gate.complete(true);
+        probe.awaitCalls(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anIdlePoolSleepsWithoutALimitAndCallsNobody(Kind kind) {
+        start(kind);
+        Probe idle = new Probe().addAndRest();
+        time.addAndGet(TimeUnit.DAYS.toNanos(1));
+        new Probe().addAndRest();
+        await(() -> threads.stream().allMatch(each -> each.getState() == Thread.State.WAITING));
+        assertThat(idle.calls).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void timersFireInOrderAndAWakeUpReplacesThem(Kind kind) {
+        start(kind);
+        Random random = new Random(1);
+        for (int i = 0; i < 24; i++) {
+            Probe probe = new Probe();
+            probe.dueNanos = TimeUnit.HOURS.toNanos(1) + random.nextInt(1000);
+            probe.add();
+        }
+        awaitIdle();
+        for (int i = 0; i < probes.size(); i++) {
+            Probe probe = probes.get(i * 7 % probes.size());
+            probe.dueNanos = (i * 7 % probes.size() + 1) * 1000L;
+            probe.wake.run();
+            probe.awaitCalls(2);
+        }
+        for (Probe probe : probes) {
+            awaitIdle();
+            assertThat(probe.calls).hasValue(2);
+            time.addAndGet(1000);
+            probe.awaitCalls(3);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anAgentRunsAtEachMultipleOfItsLongestSleep(Kind kind) {
+        start(kind);
+        time.set(MILLI / 2);
+        Probe probe = new Probe();
+        probe.handle = pool.add(probe, MILLI, errors::add);
+        probes.add(probe);
+        for (int i = 1; i <= 3; i++) {
+            probe.awaitCalls(i);
+            awaitIdle();
+            assertThat(probe.calls).hasValue(i);
+            time.set(i * MILLI);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void busyAgentsTakeTurnsOfAMillisecond(Kind kind) {
+        start(kind);
+        blocker().add().awaitCalls(1);
+        for (String name : List.of("a", "b")) {
+            Probe probe = new Probe();
+            probe.work = () -> {
+                events.add(name);
+                time.addAndGet(MILLI / 2);
+                return probe.calls.get() < 4 ? 1 : 0;
+            };
+            probe.add();
+        }
+        gate.complete(true);
+        await(() -> events.size() == 8);
+        assertThat(events).containsExactly("a", "a", "b", "b", "a", "a", "b", "b");
+    }
+
+    @Test
+    void anInterruptDoesNotReachTheNextAgent() {
+        startGrowing(1, 1);
+        blocker().add().awaitCalls(1);
+        new Probe().does(() -> Thread.currentThread().interrupt()).add();
+        new Probe().does(() -> events.add("" + Thread.interrupted())).add();
+        gate.complete(true);
+        await(() -> !events.isEmpty());
+        assertThat(events).containsExactly("false");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void wakingAllocatesNothing(Kind kind) {
+        start(kind);
+        for (int i = 0; i < 500; i++) {
+            Probe probe = new Probe();
+            probe.dueNanos = TimeUnit.HOURS.toNanos(1);
+            probe.add();
+        }
+        awaitIdle();
+        ThreadMXBean bean = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        probes.get(0).wake.run();
+        long before = bean.getCurrentThreadAllocatedBytes();
+        for (int i = 1; i < probes.size(); i++) {
+            probes.get(i).wake.run();
+        }
+        // The smallest object has 16 bytes. The rest of the margin is for the virtual machine's own work.
+        assertThat(bean.getCurrentThreadAllocatedBytes() - before).isLessThan(8L * probes.size());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anAgentThatThrowsIsRemovedEvenIfItsHandlerThrows(Kind kind) {
+        start(kind);
+        Probe failing = new Probe().does(() -> {
+            throw new OutOfMemoryError("agent");
+        });
+        Handle handle = pool.add(failing, MILLI, cause -> {
+            events.add(cause.getMessage());
+            throw new OutOfMemoryError("handler");
+        });
+        failing.awaitCalls(1).wake.run();
+        new Probe().addAndRest();
+        handle.awaitEnd();
+        assertThat(events).containsExactly("agent");
+        assertThat(failing.calls).hasValue(1);
+    }
+
+    @Test
+    void anErrorInThePoolsOwnStepLosesNoWakeUp() {
+        AtomicInteger failures = new AtomicInteger(2);
+        clock = () -> {
+            if (threads.contains(Thread.currentThread()) && failures.getAndDecrement() > 0) {
+                throw new OutOfMemoryError();
+            }
+            return 0;
+        };
+        startGrowing(1, 1);
+        new Probe().add().awaitCalls(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void finishingMakesOneLastCallAndWithdrawingNone(Kind kind) {
+        start(kind);
+        Probe finished = new Probe().addAndRest();
+        Probe withdrawn = new Probe().addAndRest();
+        Thread.currentThread().interrupt();
+        finished.handle.finish();
+        withdrawn.handle.withdraw();
+        finished.handle.awaitEnd();
+        assertThat(Thread.interrupted()).isTrue();
+        finished.help.run();
+        withdrawn.help.run();
+        awaitIdle();
+        assertThat(finished.calls).hasValue(2);
+        assertThat(withdrawn.calls).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aWithdrawalWaitsForARunningAgentButNeedsNoThreadOtherwise(Kind kind) {
+        start(kind);
+        Probe resting = new Probe().addAndRest();
+        Probe running = blocker().add().awaitCalls(1);
+        resting.handle.withdraw();
+        running.handle.withdraw();
+        assertThat(resting.handle.awaitEnd(0)).isTrue();
+        assertThat(running.handle.awaitEnd(0)).isFalse();
+        gate.complete(true);
+        running.handle.awaitEnd();
+    }
+
+    @Test
+    void aClosedPoolStillRunsTasksAndTimers() {
+        startGrowing(1, 1);
+        Probe probe = new Probe().addAndRest();
+        closePool.run();
+        await(() -> liveThreads() == 0);
+        probe.dueNanos = MILLI;
+        ((GrowingPool) pool).execute(probe.wake).awaitEnd();
+        probe.awaitCalls(2);
+        await(() -> probe.handle.runner() == null);
+        time.set(MILLI);
+        probe.awaitCalls(3);
+    }
+
+    @Test
+    void aRoundRunsEveryReadyAgentAndThenTheActionEvenAfterItHasThrown() {
+        Rounds rounds = manualRounds(() -> {
+            events.add("end");
+            throw new OutOfMemoryError();
+        });
+        Probe first = new Probe().does(() -> events.add("a")).add();
+        new Probe().does(() -> events.add("b")).add();
+        rounds.doWork(0);
+        rounds.doWork(0);
+        first.help.run();
+        assertThat(events).containsExactly("a", "b", "end", "a", "end");
+        assertThat(errors).hasSize(2);
+        errors.clear();
+    }
+
+    /** The burst's timer may run a deferred flush early, but only to wake the rounds' thread, which is missing here. */
+    @Test
+    void theEndOfABurstRunsAtMostOneRound() {
+        Rounds rounds = manualRounds(() -> events.add("end"));
+        Probe offered = new Probe().add();
+        Probe flushed = new Probe().add();
+        rounds.doWork(0);
+        await(() -> {
+            events.clear();
+            Burst.run(2, () -> {
+                offered.help.run();
+                Burst.defer(new Burst.Flush() {
+                    @Override
+                    public void flush() {}
+
+                    @Override
+                    public void flushAtEnd() {
+                        flushed.help.run();
+                    }
+                });
+            });
+            return events.size() == 1 && flushed.calls.get() > 1;
+        });
+    }
+
+    @Test
+    void nobodyHelpsSoonAfterALargeRound() {
+        Rounds rounds = manualRounds(() -> {});
+        for (int i = 0; i < 9; i++) {
+            new Probe().add();
+        }
+        rounds.doWork(0);
+        Probe probe = probes.get(0);
+        probe.help.run();
+        assertThat(probe.calls).hasValue(1);
+        time.set(10 * MILLI);
+        probe.help.run();
+        assertThat(probe.calls).hasValue(2);
+    }
+
+    /** Moves the clock until the condition holds. */
+    private void passTimeUntil(BooleanSupplier condition) {
+        await(() -> time.addAndGet(GrowingPool.LOOK_NANOS) > 0 && condition.getAsBoolean());
+    }
+
+    @Test
+    void eightBlockedAgentsDoNotHoldUpTheOthersAndTheExtraThreadsEnd() {
+        startGrowing(2, 64);
+        for (int i = 0; i < 8; i++) {
+            blocker().add();
+        }
+        Probe other = new Probe().add();
+        passTimeUntil(() -> other.calls.get() == 1);
+        assertThat(threads).hasSizeBetween(1 + 8 + 1, 1 + 8 + 2);
+
+        gate.complete(true);
+        passTimeUntil(() -> liveThreads() == 1 + 2);
+        other.wake.run();
+        other.awaitCalls(2);
+    }
+
+    @Test
+    void aLongQueueOfShortTurnsStartsNoThread() {
+        startGrowing(1, 64);
+        AtomicInteger turns = new AtomicInteger();
+        for (int i = 0; i < 200; i++) {
+            new Probe()
+                    .does(() -> {
+                        time.addAndGet(GrowingPool.LOOK_NANOS);
+                        turns.incrementAndGet();
+                    })
+                    .add();
+        }
+        await(() -> turns.get() == 200);
+        assertThat(threads).hasSize(1 + 1);
+    }
+
+    @Test
+    void anAgentThatComputesForEverIsReplaced() {
+        startGrowing(1, 2);
+        Probe spinning = new Probe().does(() -> {
+            while (!gate.isDone()) {
+                Thread.onSpinWait();
+            }
+        });
+        spinning.add().awaitCalls(1);
+        Probe other = new Probe().add();
+        passTimeUntil(() -> other.calls.get() == 1);
+    }
+
+    @Test
+    void timersFireWhileAllWorkersAreBlockedAndGrowthStopsAtTheMaximum() {
+        startGrowing(1, 2);
+        Probe timed = new Probe();
+        timed.dueNanos = MILLI;
+        timed.addAndRest().does(gate::join);
+        blocker().add().awaitCalls(1);
+        passTimeUntil(() -> timed.calls.get() == 2);
+        Probe waiting = new Probe().add();
+        time.addAndGet(1000 * MILLI);
+        await(() -> threads.get(0).getState() == Thread.State.WAITING);
+        gate.complete(true);
+        waiting.awaitCalls(1);
+        assertThat(threads).hasSize(1 + 2);
+    }
+
+    @Test
+    void aThreadThatCannotBeStartedIsTriedAgain() {
+        startGrowing(1, 2);
+        blocker().add().awaitCalls(1);
+        failingStarts.set(2);
+        Probe probe = new Probe().add();
+        passTimeUntil(() -> probe.calls.get() == 1);
+        assertThat(failingStarts).hasValue(0);
+    }
+
+    /** Each producer waits until its item is taken, so no later wake-up can hide a lost one. */
+    @ParameterizedTest
+    @EnumSource
+    void underStressNoWakeUpIsLostAndNoAgentRunsOnTwoThreads(Kind kind) {
+        clock = System::nanoTime;
+        if (kind == Kind.ROUNDS) {
+            start(kind);
+        } else {
+            startGrowing(3, 6);
+        }
+        List<CompletableFuture<?>> producers = new ArrayList<>();
+        for (int seed = 0; seed < 3; seed++) {
+            Random random = new Random(seed);
+            Random agentRandom = new Random(100 + seed);
+            AtomicInteger queued = new AtomicInteger();
+            AtomicInteger inside = new AtomicInteger();
+            Semaphore done = new Semaphore(0);
+            int[] plainCalls = {0};
+            Probe probe = new Probe();
+            probe.work = () -> {
+                assertThat(inside.incrementAndGet()).isOne();
+                assertThat(++plainCalls[0]).isEqualTo(probe.calls.get());
+                int items = queued.getAndSet(0);
+                done.release(items);
+                if (agentRandom.nextInt(16) == 0) {
+                    Thread.yield();
+                }
+                inside.decrementAndGet();
+                return agentRandom.nextBoolean() ? items : 0;
+            };
+            probe.add();
+            Runnable producer = () -> {
+                for (int i = 0; i < 2000; i++) {
+                    queued.setRelease(1);
+                    (random.nextInt(3) == 0 ? probe.help : probe.wake).run();
+                    done.acquireUninterruptibly();
+                }
+            };
+            producers.add(
+                    CompletableFuture.runAsync(producer, task -> newThread(task).start()));
+        }
+        producers.forEach(CompletableFuture::join);
+    }
+}
