@@ -114,7 +114,10 @@ final class PooledHosts implements AutoCloseable {
             this.id = id;
             pools = new RealThreads().share("pooled" + id, System::nanoTime, errors::add);
             files = new HostStorage(
-                    new FileDisk(), directory, SharedLogOptions.of(WalOptions.DEFAULTS.withSegmentBytes(Integer.getInteger("segmentBytes", 1 << 20))));
+                    new FileDisk(),
+                    directory,
+                    SharedLogOptions.of(
+                            WalOptions.DEFAULTS.withSegmentBytes(Integer.getInteger("segmentBytes", 1 << 20))));
             for (int group = 0; group < groups; group++) {
                 replicas.add(new Replica(this, group));
             }
@@ -122,7 +125,8 @@ final class PooledHosts implements AutoCloseable {
 
         void start() {
             pools.start(replicas.get(0).log, this::flush);
-            replicas.forEach(each -> each.agents = each.threads.run(each.node, each.config, System::nanoTime, errors::add));
+            replicas.forEach(
+                    each -> each.agents = each.threads.run(each.node, each.config, System::nanoTime, errors::add));
         }
 
         private void flush() {
@@ -204,9 +208,7 @@ final class PooledHosts implements AutoCloseable {
                 }
 
                 @Override
-                public void close() {
-
-                }
+                public void close() {}
             };
         }
 

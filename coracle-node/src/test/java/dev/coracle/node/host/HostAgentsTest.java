@@ -82,7 +82,13 @@ class HostAgentsTest {
                     .initialConfiguration(ConfState.ofVoters(voters))
                     .build();
             node = new RaftNode(
-                    config, log, snapshots, transport, this, bound -> 0, proxy(ConfChangeCodec.class, (p, m, a) -> null));
+                    config,
+                    log,
+                    snapshots,
+                    transport,
+                    this,
+                    bound -> 0,
+                    proxy(ConfChangeCodec.class, (p, m, a) -> null));
             hosted = host.add(node, config, hostErrors::add);
             groups.add(this);
         }
