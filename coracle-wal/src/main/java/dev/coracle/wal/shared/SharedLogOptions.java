@@ -30,9 +30,12 @@ public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBy
     /**
      * Returns the defaults, scaled down so that a round covers at most one segment, and the entries in memory take at
      * most an eighth of the heap.
+     *
+     * @param heapBytes 0 if the size of the heap is unknown
      */
     public static SharedLogOptions of(WalOptions journal, long heapBytes) {
-        int summaryBytes = (int) Math.min(Math.min(32 << 20, heapBytes / 16), journal.segmentBytes());
+        long share = heapBytes == 0 ? Long.MAX_VALUE : heapBytes / 16;
+int summaryBytes = (int) Math.min(Math.min(32 << 20, share), journal.segmentBytes());
         return new SharedLogOptions(journal, summaryBytes, summaryBytes / 4, Math.min(2048, summaryBytes / 16));
     }
 

@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.application;
 
+import dev.coracle.DiskStateMachine;
+import java.nio.file.Path;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
@@ -109,6 +111,11 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      */
     public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
         return new Machine(host, adapter);
+    }
+
+    /** Creates the state machine for a hosted replica whose state {@link DiskMachines} keeps on the simulated disk. */
+    public Machine newMachineOnDisk(Host host) {
+        return new MachineOnDisk(host);
     }
 
     /**
@@ -273,8 +280,33 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
     }
 
-    /** The state machine of a member. Each start of the member creates a new instance. */
-    public final class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
+    /**
+ * Tells a host that its group is on disk. The host applies commands to a {@link TableMachine} around it, which has the files, so
+ * this machine only answers queries.
+ */
+private final class MachineOnDisk extends Machine implements DiskStateMachine<Numbered<C>, Numbered<R>> {
+MachineOnDisk(Host host) {
+super(host, UnaryOperator.identity());
+}
+
+@Override
+public void open(Path directory) {
+throw Check.unreachable("the machine around this one is opened");
+}
+
+@Override
+public void checkpoint(Path target) {
+throw Check.unreachable("the machine around this one takes checkpoints");
+}
+
+@Override
+public void close() {
+throw Check.unreachable("the machine around this one is closed");
+}
+}
+
+/** The state machine of a member. Each start of the member creates a new instance. */
+    public class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
         private final S state = workload.newMachine();
         private final StateMachine<C, R> applied;
         private final Host host;

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.cluster;
 
+import java.time.Duration;
 import dev.coracle.Codec;
 import dev.coracle.GroupStatus;
 import dev.coracle.Raft;
@@ -42,6 +43,8 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
 
     /** The processes in which this group's replica has stopped at a command that it must be told to skip. */
     private final Set<RaftHostProcess> needSkip = new HashSet<>();
+
+private final Map<RaftHostProcess, String> problems = new HashMap<>();
 
     HostedGroup(
             Processes processes,
@@ -126,14 +129,9 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         }
     }
 
-    /** Returns why the replica on a running host has stopped, or empty if it has not. */
-    public Optional<String> problem(int host) {
-        RaftHostProcess process = running.apply(host);
-        RaftHost started = process == null ? null : process.host();
-        return Optional.ofNullable(started)
-                .flatMap(each -> each.status(name))
-                .filter(status -> status.state() == GroupStatus.State.STOPPED)
-                .map(status -> status.problem().orElse(""));
+    /** Returns why the replica on a running host has stopped, as far as {@link #revive} has found out. */
+    private Optional<String> problem(int host) {
+        return member(host) == null ? Optional.ofNullable(problems.get(running.apply(host))) : Optional.empty();
     }
 
     /** Tells whether the replica on a host has stopped because of files that a fault has damaged. */
@@ -147,24 +145,36 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     @Override
     public void revive(int host) {
         RaftHostProcess process = running.apply(host);
-        Optional<String> problem = problem(host);
-        if (process == null || problem.isEmpty()) {
+        RaftHost started = process == null ? null : process.host();
+        if (process == null || started == null || member(host) != null) {
             return;
         }
-        if (!process.declares(name)
-                || needSkip.remove(process)
-                || skips().onProblem(processes.host(host), problem.get())) {
-            // Declarations and skipped entries are settings of the host.
+        if (!process.declares(name)) {
             processes.kill(host);
             return;
         }
-        if (!isDamaged(host) && Deployment.saysDamaged(problem.get())) {
-            processes.violated(
-                    Invariant.SOUND_DISK_ACCEPTED, "host " + host + " refuses " + name + ": " + problem.get());
+        calls().onEnd(
+                calls().block(process.process(), "RaftHost.status/1", Timing.REQUEST_TIMEOUT, () -> started.status(name)),
+                status -> status.flatMap(GroupStatus::problem)
+                        .filter(problem -> status.get().state() == GroupStatus.State.STOPPED)
+                        .ifPresent(problem -> processes.after(Duration.ZERO, () -> restart(host, process, started, problem))),
+                failure -> {});
+    }
+
+    private void restart(int host, RaftHostProcess process, RaftHost started, String problem) {
+        if (process.process().hasEnded()) {
+            return;
         }
-        RaftHost started = Objects.requireNonNull(process.host());
-        var unused = calls().make(
-                        process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
+        problems.put(process, problem);
+        if (needSkip.remove(process) || skips().onProblem(processes.host(host), problem)) {
+            // Skipped entries are a setting of the host.
+            processes.kill(host);
+            return;
+        }
+        if (!isDamaged(host) && Deployment.saysDamaged(problem)) {
+            processes.violated(Invariant.SOUND_DISK_ACCEPTED, "host " + host + " refuses " + name + ": " + problem);
+        }
+        var unused = calls().make(process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
     }
 
     /** Tells whether exactly the given hosts vote, and their replicas have applied all that is committed. */

@@ -165,6 +165,11 @@ public final class Operator {
         return (hostRecord.lostId == 0 || hostRecord.lostId != cluster.id(host)) && hostRecord.damagedId == 0;
     }
 
+    /** Returns the id of a member that has lost its disk and awaits its removal, or 0. */
+    public long lostId() {
+        return hostRecords.stream().mapToLong(hostRecord -> hostRecord.lostId).max().orElse(0);
+    }
+
     // ---- losses that the cluster can afford
 
     /**

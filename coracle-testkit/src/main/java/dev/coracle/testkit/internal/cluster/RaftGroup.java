@@ -84,6 +84,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private RaftChecker raftChecker;
     private @Nullable DiskMachines diskMachines;
     private int elections;
+private long newestApplied;
+private List<Long> newestVoters = List.of();
     private Runnable atHandover = () -> {};
 
     RaftGroup(Processes processes, CallTracker calls, ViolationSink violations, Codec<C> commands, Codec<R> results) {
@@ -142,7 +144,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         MemberState state = state(host);
         SimProcess process = processes.process(host);
         StateMachineChecker<C, R>.CheckedMachine machine =
-                machineChecker.watch("member " + host, own, adapt(state.host, own));
+                machineChecker.watch("member " + host, own, diskMachines == null ? adapt(state.host, own) : own);
         machine.setBeforePin(process::beforePin);
         state.machine = machine;
         state.starts++;
@@ -305,6 +307,11 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return elections;
     }
 
+    /** Returns the voters according to the member that has applied the most entries so far. */
+    public List<Long> newestVoters() {
+        return newestVoters;
+    }
+
     /**
      * Sends a request to the member on a host, without waiting for the answer. Returns false and sends nothing if no
      * member runs there, or if the member does not know the cluster's membership yet.
@@ -361,6 +368,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
             return;
         }
         state.lastView = view;
+if (view.applied() > newestApplied) {
+newestApplied = view.applied();
+newestVoters = view.configuration().voters();
+}
         onChanged(host);
         if (state.checkedNode != node) {
             state.checkedNode = node;

@@ -56,7 +56,7 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
                 group,
                 application,
                 ledger,
-                shared.gateways.of(name, application.commands(), application.results()),
+                shared.gateways.of(name),
                 workload,
                 random.split(),
                 shared.actions,
@@ -82,7 +82,7 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
     }
 
     StateMachine<Numbered<C>, Numbered<R>> newMachine(Host host) {
-        return application.newMachine(host, machine -> group.adapt(host, machine));
+        return group.diskMachines().isPresent() ? application.newMachineOnDisk(host) : application.newMachine(host, machine -> group.adapt(host, machine));
     }
 
     void begin() {

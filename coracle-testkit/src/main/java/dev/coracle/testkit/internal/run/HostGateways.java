@@ -1,5 +1,9 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.HostClient;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftClient;
@@ -22,21 +26,69 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens the ways to a hosted group that do not begin at one of its replicas. A shard is reached by one of its keys. */
 final class HostGateways {
-    private final HostCluster cluster;
+    /** A group or a set of shards as a client knows it. {@code shards} is 0 for a group. */
+    private record Declared(int shards, GroupType<?, ?, ?> type) {}
 
-    /** The number of shards in each set. */
-    private final Map<String, Integer> counts = new HashMap<>();
+    private final HostCluster cluster;
+    private final RemoteClient<HostClient> remote;
+    private final Map<String, Declared> declared = new HashMap<>();
+
+    /** The sets of shards whose number {@link #setsOf} has learned. */
+    private final Map<String, Shards<?, ?>> sets = new HashMap<>();
+
+    private @Nullable HostClient setsOf;
 
     HostGateways(HostCluster cluster) {
+        Processes processes = cluster.processes();
         this.cluster = cluster;
+        this.remote = new RemoteClient<>(
+                processes.bootClient(),
+                world -> HostClient.builder().addresses(processes.addresses()).requestTimeout(Timing.REQUEST_TIMEOUT).open(world),
+                (process, client) -> cluster.calls().run(process, "HostClient.close/0", client::close));
     }
 
-    void onShards(String set, int count) {
-        counts.put(set, count);
+    /** The client that runs in a process of its own. */
+    RemoteClient<HostClient> remote() {
+        return remote;
     }
 
-    <C, R extends @Nullable Object> Gateway.Factory<C, R> of(String group, Codec<C> commands, Codec<R> results) {
-        return (host, timeout, random) -> throughHost(group, host, timeout, random);
+    /** Records a declaration, with the type that {@link #remote} uses for it. */
+    void onDeclared(String name, int shards, GroupType<?, ?, ?> type) {
+        declared.put(name, new Declared(shards, type));
+    }
+
+    <C, R extends @Nullable Object> Gateway.Factory<C, R> of(String group) {
+        return (host, timeout, random) -> random.nextInt(3) == 0 ? throughHost(group, host, timeout, random) : throughClient(group, timeout, random);
+    }
+
+    @SuppressWarnings("unchecked") // The group's type has these commands and results.
+    private <C, R extends @Nullable Object> Gateway<C, R> throughClient(String group, Duration timeout, SplittableRandom random) {
+        HostClient client = remote.get();
+        if (!client.equals(setsOf)) {
+            setsOf = client;
+            sets.clear();
+        }
+        String name = declarationOf(group);
+        GroupType<C, R, ?> type = (GroupType<C, R, ?>) Objects.requireNonNull(declared.get(name)).type;
+        Shards<C, R> shards = (Shards<C, R>) sets.get(name);
+        if (shards == null && !name.equals(group)) {
+            // This call waits for a host, so it needs a thread. Until it has returned, shards are reached by their names.
+            var unused = cluster.calls()
+                    .block(remote.process(), "HostClient.shards/2", Timing.REQUEST_TIMEOUT, () -> client.shards(name, type))
+                    .thenAccept(found -> {
+                        if (client.equals(setsOf)) {
+                            sets.put(name, found);
+                        }
+                    });
+        }
+        cluster.calls().note("HostClient.client/2");
+        RaftClient<C, R> chosen = shards == null || random.nextInt(4) == 0 ? client.client(group, type) : byKey(group, shards, random);
+        return new Gateway.Remote<>(cluster.calls(), remote, chosen, timeout, random);
+    }
+
+    private static String declarationOf(String group) {
+        int slash = group.indexOf('/');
+        return slash < 0 ? group : group.substring(0, slash);
     }
 
     @SuppressWarnings("unchecked") // The group's type has these commands and results.
@@ -45,27 +97,17 @@ final class HostGateways {
         RaftHostProcess process = Objects.requireNonNull(cluster.process(host));
         RaftHost started = Objects.requireNonNull(process.host());
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) process.type(group);
-        RaftClient<C, R> client =
-                choose("RaftHost", group, random, () -> started.client(group, type), set -> started.shards(set, type));
+        String name = declarationOf(group);
+boolean byName = name.equals(group) || random.nextInt(4) == 0;
+cluster.calls().note(byName ? "RaftHost.client/2" : "RaftHost.shards/2");
+RaftClient<C, R> client = byName ? started.client(group, type) : byKey(group, started.shards(name, type), random);
         return new Gateway.Remote<>(cluster.calls(), process.process(), client, timeout, random);
     }
 
-    private <C, R extends @Nullable Object> RaftClient<C, R> choose(
-            String owner,
-            String group,
-            SplittableRandom random,
-            Supplier<RaftClient<C, R>> byName,
-            Function<String, Shards<C, R>> sets) {
-        int slash = group.indexOf('/');
-        if (slash < 0 || random.nextInt(4) == 0) {
-            cluster.calls().note(owner + ".client/2");
-            return byName.get();
-        }
-        cluster.calls().note(owner + ".shards/2");
-        String set = group.substring(0, slash);
-        int count = Objects.requireNonNull(counts.get(set));
-        int index = Integer.parseInt(group.substring(slash + 1));
-        Shards<C, R> shards = sets.apply(set);
+    /** Finds a key that belongs to a shard by the documented rule, and returns the client that {@code shards} has for that key. */
+    private <C, R extends @Nullable Object> RaftClient<C, R> byKey(String group, Shards<C, R> shards, SplittableRandom random) {
+        int count = Objects.requireNonNull(declared.get(declarationOf(group))).shards;
+        int index = Integer.parseInt(group.substring(group.indexOf('/') + 1));
         while (true) {
             long number = random.nextLong();
             String text = "clé " + number;

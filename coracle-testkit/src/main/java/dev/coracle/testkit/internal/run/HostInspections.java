@@ -1,5 +1,12 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.HostClient;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import java.util.List;
+import java.util.function.Supplier;
 import dev.coracle.GroupStatus;
 import dev.coracle.RaftHost;
 import dev.coracle.raft.RawNode;
@@ -18,22 +25,26 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** At random times, makes the calls of {@link RaftHost} that concern the whole host, and checks the result of each. */
+/** At random times, makes the calls of {@link RaftHost} and {@link HostClient} that concern whole hosts, and checks the result of each. */
 final class HostInspections {
     private static final long MEAN_PAUSE_NANOS = Timing.ELECTION_NANOS;
 
     private final HostCluster cluster;
     private final Processes processes;
     private final CallTracker calls;
+private final Operator operator;
+private final RemoteClient<HostClient> remote;
     private final SplittableRandom random;
     private long clusterId;
     private boolean over;
 
-    HostInspections(HostCluster cluster, SplittableRandom random) {
+    HostInspections(HostCluster cluster, Operator operator, RemoteClient<HostClient> remote, SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.calls = cluster.calls();
-        this.random = random;
+        this.operator = operator;
+this.remote = remote;
+this.random = random;
     }
 
     void begin() {
@@ -57,18 +68,10 @@ final class HostInspections {
         SimProcess process = processes.process(number);
         HostedGroup<?, ?> group =
                 cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
-        switch (random.nextInt(7)) {
-            case 0 ->
-                calls.run(
-                        process,
-                        "RaftHost.status/0",
-                        () -> host.status().groups().forEach(status -> checkStatus(number, status)));
-            case 1 ->
-                calls.run(
-                        process,
-                        "RaftHost.status/1",
-                        () -> host.status(group.name()).ifPresent(status -> checkStatus(number, status)));
-            case 2 ->
+        switch (random.nextInt(10)) {
+            case 0 -> check(calls.block(process, "RaftHost.status/0", Timing.REQUEST_TIMEOUT, host::status), this::checkStatus);
+case 1 -> check(calls.block(process, "RaftHost.status/1", Timing.REQUEST_TIMEOUT, () -> host.status(group.name())), status -> status.ifPresent(this::checkStatus));
+case 2 ->
                 check(
                         cluster.call(number, "RaftHost.memberStatus/0", host::memberStatus),
                         status -> require(
@@ -85,10 +88,7 @@ final class HostInspections {
             case 4 ->
                 check(
                         cluster.call(number, "RaftHost.balanceLeaders/0", host::balanceLeaders),
-                        moved -> require(
-                                Invariant.LEADERS_SPREAD,
-                                moved >= 0 && moved <= cluster.hostedGroups().size(),
-                                "host " + number + " claims to have moved " + moved + " leaders"));
+                        this::checkMoved);
             case 5 -> {
                 // The operator restarts the replicas that have stopped. This one may be running.
                 if (group.member(number) != null) {
@@ -101,36 +101,82 @@ final class HostInspections {
                             nothing -> {});
                 }
             }
-            default -> checkIdentity(number, host);
+            case 6 -> checkIdentity(number, host);
+default -> inspectRemotely(host);
+}
+}
+
+private void inspectRemotely(RaftHost host) {
+HostClient client = remote.get();
+switch (random.nextInt(5)) {
+case 0 -> check(remotely("HostClient.members/0", client::members), this::checkMembers);
+case 1 -> check(remotely("HostClient.status/0", client::status), this::checkStatus);
+case 2 -> check(remotely("HostClient.status/1", () -> client.status(Member.voter(host.id(), host.raftAddress()))), this::checkStatus);
+case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
+default -> {
+// The fault REMOVE takes hosts that run. This removes one that is gone anyway.
+long lost = operator.lostId();
+if (lost != 0) {
+check(remotely("HostClient.remove/1", () -> client.remove(lost)), nothing -> checkRemoved(lost));
+}
+}
+}
+}
+
+private <T extends @Nullable Object> CompletableFuture<T> remotely(String name, Supplier<CompletableFuture<T>> call) {
+return calls.make(remote.process(), name, Inspections.REPORT_TIMEOUT, call);
+}
+
+    /** Checks that each group has dropped a removed host, as at least one of its replicas knows. */
+    private void checkRemoved(long hostId) {
+        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+            require(
+                    Invariant.CERTAINTY,
+                    group.newestVoters().stream().noneMatch(id -> (id & 0xffff_ffffL) == hostId),
+                    "host " + hostId + " was reported as removed, and still votes in " + group.name());
         }
     }
+
+private void checkMoved(int moved) {
+require(Invariant.LEADERS_SPREAD, moved >= 0 && moved <= cluster.hostedGroups().size(), moved + " leaders are said to have moved");
+}
+
+private void checkMembers(List<Member> hosts) {
+require(Invariant.CLUSTERS_APART, hosts.stream().noneMatch(host -> host.id() == OtherClusters.UNRELATED_ID), hosts + " belong to another cluster");
+}
 
     private void checkIdentity(int number, RaftHost host) {
         Stream.of("id/0", "raftAddress/0", "members/0", "clusterName/0", "clusterId/0", "stopped/0", "replica/2")
                 .forEach(name -> calls.note("RaftHost." + name));
-        clusterId = clusterId == 0 ? host.clusterId() : clusterId;
+        checkMembers(host.members());
+clusterId = clusterId == 0 ? host.clusterId() : clusterId;
         require(
                 Invariant.CLUSTERS_APART,
                 host.clusterId() == clusterId
                         && !host.clusterName().isEmpty()
                         && host.raftAddress().equals(processes.address(number))
-                        && host.members().stream().noneMatch(member -> member.id() == OtherClusters.UNRELATED_ID),
+                        ,
                 "host " + number + " belongs to the cluster " + host.clusterId() + " of " + host.members());
     }
 
-    private void checkStatus(int host, GroupStatus status) {
+    private void checkStatus(HostStatus status) {
+checkMembers(status.hosts());
+status.groups().forEach(this::checkStatus);
+}
+
+private void checkStatus(GroupStatus status) {
         HostedGroup<?, ?> group = cluster.group(status.name());
         long leader = group.raftChecker().leaderOf(status.term());
         require(
                 Invariant.ELECTION_SAFETY,
                 status.leader() == 0 || leader == 0 || (leader & 0xffff_ffffL) == status.leader(),
-                "host " + host + " names a wrong leader in " + status);
+                "a host names a wrong leader in " + status);
         require(
                 Invariant.OWN_INVARIANTS,
                 status.applied() <= status.commit()
                         && (status.state() != GroupStatus.State.STOPPED
                                 || status.problem().isPresent()),
-                "host " + host + " contradicts itself in " + status);
+                "a host contradicts itself in " + status);
     }
 
     private void checkLeaders(int host) {

@@ -1,5 +1,8 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.GroupType;
+import dev.coracle.testkit.internal.world.Host;
+import java.util.function.Function;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.StateMachine;
@@ -93,7 +96,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
         RemoteClient<ClusterClient> console = steps.openConsole();
-        inspections = new HostInspections(cluster, random.split());
+        inspections = new HostInspections(cluster, operator, gateways.remote(),  random.split());
         nemesis = new Nemesis(
                 cluster,
                 random.split(),
@@ -102,7 +105,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 plan,
                 loads.stream().map(GroupLoad::target).toList(),
                 new MemberFaults(cluster, operator, console),
-                new OtherClusters(cluster, ClusterKind.APPLICATION, console::discardIfUnanswered),
+                new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
+console.discardIfUnanswered();
+gateways.remote().discardIfUnanswered();
+}),
                 releases,
                 !settings.leases());
         nemesis.setDeclareGroups(this::declareLater);
@@ -118,11 +124,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             declared.put(group, load);
             applications.put(group, load.application());
         }
-        shared.gateways().onShards(name, shards);
-        cluster.declare(
-                name,
-                shards,
-                host -> Application.type(
+        
+        Function<Host, GroupType<?, ?, ?>> types = host -> Application.type(
                                 name,
                                 host,
                                 applications,
@@ -130,8 +133,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                                         .newMachine(host))
                         .snapshotEntries(snapshotEntries)
                         .catchUpEntries(catchUpEntries)
-                        .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES));
-    }
+                        .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
+cluster.declare(name, shards, types);
+shared.gateways().onDeclared(name, shards, types.apply(shared.gateways().remote().process().host()));
+}
 
     private boolean declareLater() {
         if (loads.size() > firstGroups) {

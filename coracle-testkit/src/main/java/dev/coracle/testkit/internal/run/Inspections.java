@@ -41,7 +41,7 @@ final class Inspections<C, R extends @Nullable Object> {
      * The time limit for an API call that collects the status of all members. The limit allows time for two steps:
      * fetching the list of members, and waiting for the slowest member's answer.
      */
-    private static final Duration REPORT_TIMEOUT = REQUEST.plusSeconds(5);
+    static final Duration REPORT_TIMEOUT = REQUEST.plusSeconds(5);
 
     /**
      * The time limit for an API call that takes a snapshot or a backup. How long such a call takes depends on the size
