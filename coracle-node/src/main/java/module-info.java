@@ -17,6 +17,7 @@ module dev.coracle.node {
             dev.coracle,
             dev.coracle.cli,
             dev.coracle.etcd,
+            dev.coracle.testkit,
             dev.coracle.examples,
             dev.coracle.server,
             dev.coracle.transport.grpc,

@@ -55,7 +55,10 @@ public final class Burst {
      */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
-    private static final ScheduledThreadPoolExecutor TIMER = newTimer();
+    /** The current batch within {@link #runUnbatched}. */
+private static final Burst NEVER = new Burst();
+
+private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
     /**
      * Whether the timer is scheduled to run. To ensure that no deferred flush is overlooked, a thread first adds to
@@ -118,6 +121,17 @@ public final class Burst {
         }
     }
 
+    /** Runs {@code work} so that nothing in it is deferred. For a simulation, in which the timer's real thread must not act. */
+    public static void runUnbatched(Runnable work) {
+        Burst outer = CURRENT.get();
+        CURRENT.set(NEVER);
+        try {
+            work.run();
+        } finally {
+            CURRENT.set(outer);
+        }
+    }
+
     /**
      * Defers a flush, such as a socket write, until this thread's current call of {@link #run} ends. Returns false if
      * that is not possible, for example outside {@code run}; the caller must then flush by itself.
@@ -137,7 +151,7 @@ public final class Burst {
     }
 
     private boolean hold(Flush flush) {
-        return flush.equals(latest) || !add(flush) || startTimer();
+        return !equals(NEVER) && (flush.equals(latest) || !add(flush) || startTimer());
     }
 
     private synchronized boolean hasDeferred() {

@@ -22,7 +22,8 @@ public final class SharedLogReader implements WalReader.Records {
     private static final int STATE = 2;
     private static final int SNAPSHOT = 3;
     private static final int ABANDON = 4;
-    private static final int CONFIGURATION_LISTS = 4;
+    private static final int DROP = 5;
+private static final int CONFIGURATION_LISTS = 4;
 
     private record Stored(long index, long term, boolean isChange, long hash) {}
 
@@ -40,6 +41,9 @@ public final class SharedLogReader implements WalReader.Records {
     private long recordedSummary;
     private long readSummary;
     private long replayed;
+
+/** What the last summary relies on and the disk lacks. That is no fault if the journal goes on to drop the replica. */
+private @Nullable String missing;
 
     /** A leader's snapshot with the entries behind it, which replace the log once a hard state commits the snapshot. */
     private @Nullable Chain received;
@@ -85,7 +89,11 @@ public final class SharedLogReader implements WalReader.Records {
         for (ByteBuffer next = entries.get(replayed + 1); next != null; next = entries.get(replayed + 1)) {
             replay(next.duplicate());
             replayed++;
-        }
+}
+if (missing != null) {
+listener.onMissing(missing);
+missing = null;
+}
     }
 
     private void replay(ByteBuffer in) {
@@ -110,8 +118,10 @@ public final class SharedLogReader implements WalReader.Records {
                     addSnapshot(snapshot);
                 }
             } else if (type == ABANDON && own) {
-                received = null;
-            }
+received = null;
+} else if (type == DROP && own) {
+missing = null;
+}
         }
     }
 
@@ -216,8 +226,7 @@ public final class SharedLogReader implements WalReader.Records {
             Stored entry = in == null ? null : filedEntry(in);
             if (entry == null) {
                 in = null;
-                listener.onMissing(
-                        "the summary names entry " + index + " in " + path + ", which a power cut would lose");
+                missing = "the summary names entry " + index + " in " + path + ", which a power cut would lose";
                 entry = new Stored(index, termOf(index, terms), false, DurableLog.UNKNOWN_HASH);
             }
             if (index > into.base.index()) {

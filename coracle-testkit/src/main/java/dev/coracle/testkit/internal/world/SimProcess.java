@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.world;
 
+import dev.coracle.node.transport.Burst;
 import dev.coracle.Caller;
 import dev.coracle.Heap;
 import dev.coracle.Network;
@@ -420,7 +421,7 @@ public final class SimProcess {
     }
 
     private final class SimulatedThreads implements World.Threads {
-        private final Executor dependents = task -> after(handOff(), task);
+        private final Executor dependents = task -> after(handOff(), () -> Burst.runUnbatched(task));
 
         @Override
         public AutoCloseable run(RaftNode running, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
