@@ -56,9 +56,9 @@ public final class Burst {
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
     /** The current batch within {@link #runUnbatched}. */
-private static final Burst NEVER = new Burst();
+    private static final Burst NEVER = new Burst();
 
-private static final ScheduledThreadPoolExecutor TIMER = newTimer();
+    private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
     /**
      * Whether the timer is scheduled to run. To ensure that no deferred flush is overlooked, a thread first adds to

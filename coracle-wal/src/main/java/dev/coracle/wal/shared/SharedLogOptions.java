@@ -35,7 +35,7 @@ public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBy
      */
     public static SharedLogOptions of(WalOptions journal, long heapBytes) {
         long share = heapBytes == 0 ? Long.MAX_VALUE : heapBytes / 16;
-int summaryBytes = (int) Math.min(Math.min(32 << 20, share), journal.segmentBytes());
+        int summaryBytes = (int) Math.min(Math.min(32 << 20, share), journal.segmentBytes());
         return new SharedLogOptions(journal, summaryBytes, summaryBytes / 4, Math.min(2048, summaryBytes / 16));
     }
 

@@ -1,9 +1,8 @@
 package dev.coracle.testkit.internal.application;
 
-import dev.coracle.DiskStateMachine;
-import java.nio.file.Path;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.GroupType;
 import dev.coracle.Member;
@@ -29,6 +28,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -281,31 +281,31 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
- * Tells a host that its group is on disk. The host applies commands to a {@link TableMachine} around it, which has the files, so
- * this machine only answers queries.
- */
-private final class MachineOnDisk extends Machine implements DiskStateMachine<Numbered<C>, Numbered<R>> {
-MachineOnDisk(Host host) {
-super(host, UnaryOperator.identity());
-}
+     * Tells a host that its group is on disk. The host applies commands to a {@link TableMachine} around it, which has the files, so
+     * this machine only answers queries.
+     */
+    private final class MachineOnDisk extends Machine implements DiskStateMachine<Numbered<C>, Numbered<R>> {
+        MachineOnDisk(Host host) {
+            super(host, UnaryOperator.identity());
+        }
 
-@Override
-public void open(Path directory) {
-throw Check.unreachable("the machine around this one is opened");
-}
+        @Override
+        public void open(Path directory) {
+            throw Check.unreachable("the machine around this one is opened");
+        }
 
-@Override
-public void checkpoint(Path target) {
-throw Check.unreachable("the machine around this one takes checkpoints");
-}
+        @Override
+        public void checkpoint(Path target) {
+            throw Check.unreachable("the machine around this one takes checkpoints");
+        }
 
-@Override
-public void close() {
-throw Check.unreachable("the machine around this one is closed");
-}
-}
+        @Override
+        public void close() {
+            throw Check.unreachable("the machine around this one is closed");
+        }
+    }
 
-/** The state machine of a member. Each start of the member creates a new instance. */
+    /** The state machine of a member. Each start of the member creates a new instance. */
     public class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
         private final S state = workload.newMachine();
         private final StateMachine<C, R> applied;

@@ -23,7 +23,7 @@ public final class SharedLogReader implements WalReader.Records {
     private static final int SNAPSHOT = 3;
     private static final int ABANDON = 4;
     private static final int DROP = 5;
-private static final int CONFIGURATION_LISTS = 4;
+    private static final int CONFIGURATION_LISTS = 4;
 
     private record Stored(long index, long term, boolean isChange, long hash) {}
 
@@ -42,8 +42,13 @@ private static final int CONFIGURATION_LISTS = 4;
     private long readSummary;
     private long replayed;
 
-/** What the last summary relies on and the disk lacks. That is no fault if the journal goes on to drop the replica. */
-private @Nullable String missing;
+    /**
+     * An entry file that the last summary names and the disk lacks, and its last index. That is no fault if the journal goes on to
+     * drop the replica, or to commit a snapshot that covers the file.
+     */
+    private @Nullable Path missing;
+
+    private long missingUpTo;
 
     /** A leader's snapshot with the entries behind it, which replace the log once a hard state commits the snapshot. */
     private @Nullable Chain received;
@@ -89,11 +94,12 @@ private @Nullable String missing;
         for (ByteBuffer next = entries.get(replayed + 1); next != null; next = entries.get(replayed + 1)) {
             replay(next.duplicate());
             replayed++;
-}
-if (missing != null) {
-listener.onMissing(missing);
-missing = null;
-}
+        }
+        if (missing != null && missingUpTo > Math.min(log.snapshotIndex(), log.commit())) {
+            listener.onMissing("the summary names entries up to " + missingUpTo + " in " + missing
+                    + ", which a power cut would lose");
+        }
+        missing = null;
     }
 
     private void replay(ByteBuffer in) {
@@ -118,10 +124,10 @@ missing = null;
                     addSnapshot(snapshot);
                 }
             } else if (type == ABANDON && own) {
-received = null;
-} else if (type == DROP && own) {
-missing = null;
-}
+                received = null;
+            } else if (type == DROP && own) {
+                missing = null;
+            }
         }
     }
 
@@ -226,7 +232,8 @@ missing = null;
             Stored entry = in == null ? null : filedEntry(in);
             if (entry == null) {
                 in = null;
-                missing = "the summary names entry " + index + " in " + path + ", which a power cut would lose";
+                missing = path;
+                missingUpTo = last;
                 entry = new Stored(index, termOf(index, terms), false, DurableLog.UNKNOWN_HASH);
             }
             if (index > into.base.index()) {

@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.cluster;
 
-import java.time.Duration;
 import dev.coracle.Codec;
 import dev.coracle.GroupStatus;
 import dev.coracle.Raft;
@@ -18,6 +17,7 @@ import dev.coracle.testkit.internal.check.DurableLog;
 import dev.coracle.testkit.internal.check.SharedLogReader;
 import dev.coracle.testkit.internal.world.Processes;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,13 +38,13 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     /** The replica that has started last on each host. */
     private final Map<Integer, World.Replica> replicas = new HashMap<>();
 
-    /** The replica on each host whose stop is being watched. */
-    private final Map<Integer, Raft<?, ?, ?>> watched = new HashMap<>();
+    /** The node of the replica on each host whose stop is being watched. */
+    private final Map<Integer, RaftNode> watched = new HashMap<>();
 
     /** The processes in which this group's replica has stopped at a command that it must be told to skip. */
     private final Set<RaftHostProcess> needSkip = new HashSet<>();
 
-private final Map<RaftHostProcess, String> problems = new HashMap<>();
+    private final Map<RaftHostProcess, String> problems = new HashMap<>();
 
     HostedGroup(
             Processes processes,
@@ -117,9 +117,11 @@ private final Map<RaftHostProcess, String> problems = new HashMap<>();
     /** Arranges to check why the replica on a host stops. */
     @Override
     void onChanged(int host) {
-        Raft<?, ?, ?> raft = member(host);
+        RaftNode node = Objects.requireNonNull(node(host));
+        Raft<?, ?, ?> raft = node.equals(watched.get(host)) ? null : member(host);
         RaftHostProcess process = running.apply(host);
-        if (raft != null && !raft.equals(watched.put(host, raft))) {
+        if (raft != null) {
+            watched.put(host, node);
             var unused = raft.stopped().thenAccept(reason -> {
                 processes.note("host " + host + ": " + name + " stops: " + reason.kind() + ", " + reason.text());
                 if (checkStop(host, reason)) {
@@ -154,11 +156,16 @@ private final Map<RaftHostProcess, String> problems = new HashMap<>();
             return;
         }
         calls().onEnd(
-                calls().block(process.process(), "RaftHost.status/1", Timing.REQUEST_TIMEOUT, () -> started.status(name)),
-                status -> status.flatMap(GroupStatus::problem)
-                        .filter(problem -> status.get().state() == GroupStatus.State.STOPPED)
-                        .ifPresent(problem -> processes.after(Duration.ZERO, () -> restart(host, process, started, problem))),
-                failure -> {});
+                        calls().block(
+                                        process.process(),
+                                        "RaftHost.status/1",
+                                        Timing.REQUEST_TIMEOUT,
+                                        () -> started.status(name)),
+                        status -> status.flatMap(GroupStatus::problem)
+                                .filter(problem -> status.get().state() == GroupStatus.State.STOPPED)
+                                .ifPresent(problem ->
+                                        processes.after(Duration.ZERO, () -> restart(host, process, started, problem))),
+                        failure -> {});
     }
 
     private void restart(int host, RaftHostProcess process, RaftHost started, String problem) {
@@ -174,7 +181,8 @@ private final Map<RaftHostProcess, String> problems = new HashMap<>();
         if (!isDamaged(host) && Deployment.saysDamaged(problem)) {
             processes.violated(Invariant.SOUND_DISK_ACCEPTED, "host " + host + " refuses " + name + ": " + problem);
         }
-        var unused = calls().make(process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
+        var unused = calls().make(
+                        process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
     }
 
     /** Tells whether exactly the given hosts vote, and their replicas have applied all that is committed. */

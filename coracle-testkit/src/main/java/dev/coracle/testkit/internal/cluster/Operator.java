@@ -167,7 +167,10 @@ public final class Operator {
 
     /** Returns the id of a member that has lost its disk and awaits its removal, or 0. */
     public long lostId() {
-        return hostRecords.stream().mapToLong(hostRecord -> hostRecord.lostId).max().orElse(0);
+        return hostRecords.stream()
+                .mapToLong(hostRecord -> hostRecord.lostId)
+                .max()
+                .orElse(0);
     }
 
     // ---- losses that the cluster can afford

@@ -84,8 +84,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private RaftChecker raftChecker;
     private @Nullable DiskMachines diskMachines;
     private int elections;
-private long newestApplied;
-private List<Long> newestVoters = List.of();
+    private long newestApplied;
+    private List<Long> newestVoters = List.of();
     private Runnable atHandover = () -> {};
 
     RaftGroup(Processes processes, CallTracker calls, ViolationSink violations, Codec<C> commands, Codec<R> results) {
@@ -368,10 +368,10 @@ private List<Long> newestVoters = List.of();
             return;
         }
         state.lastView = view;
-if (view.applied() > newestApplied) {
-newestApplied = view.applied();
-newestVoters = view.configuration().voters();
-}
+        if (view.applied() > newestApplied) {
+            newestApplied = view.applied();
+            newestVoters = view.configuration().voters();
+        }
         onChanged(host);
         if (state.checkedNode != node) {
             state.checkedNode = node;

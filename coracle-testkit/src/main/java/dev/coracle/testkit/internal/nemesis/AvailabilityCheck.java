@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.nemesis;
 
-import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testkit.Invariant;
@@ -96,8 +95,9 @@ public final class AvailabilityCheck {
     }
 
     private List<Long> leadersVoters() {
-        NodeView leader = operator.leader();
-        return leader == null ? List.of() : leader.configuration().voters();
+        int leader = cluster.leader();
+        RaftNode node = leader < 0 ? null : cluster.node(leader);
+        return node == null ? List.of() : node.view().configuration().voters();
     }
 
     private final class Trial {

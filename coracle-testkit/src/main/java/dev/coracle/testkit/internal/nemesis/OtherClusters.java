@@ -2,13 +2,17 @@ package dev.coracle.testkit.internal.nemesis;
 
 import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
+import dev.coracle.GroupType;
 import dev.coracle.Member;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
+import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
@@ -21,6 +25,7 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
@@ -142,10 +147,23 @@ public final class OtherClusters {
                 .requestTimeout(CHECK_INTERVAL);
     }
 
+    private RaftHostBuilder hostBuilder(Host host) {
+        return RaftHost.builder()
+                .group(
+                        "orders",
+                        GroupType.of("orders", name -> new UnusedMachine(host.address()), Codec.bytes(), Codec.bytes()))
+                .raftAddress(host.address())
+                .dataDirectory(MemberFiles.DIRECTORY)
+                .segmentBytes(8_192)
+                .tickInterval(Timing.TICK)
+                .requestTimeout(CHECK_INTERVAL);
+    }
+
     private final class Founder {
         private final long id;
         private final Host host;
         private final ClusterKind runs;
+        private final boolean isHost;
         private boolean serves;
         private boolean called;
 
@@ -153,6 +171,8 @@ public final class OtherClusters {
             this.id = id;
             this.host = host;
             this.runs = runs;
+            // Beside hosts, a cluster of the same kind is one of hosts too.
+            this.isHost = !cluster.hostedGroups().isEmpty() && runs.equals(kind);
         }
 
         private void supervise(int checksLeft) {
@@ -178,11 +198,12 @@ public final class OtherClusters {
 
         private void run(World world) {
             try {
-                Raft<?, ?, ?> raft = builder(host, runs)
-                        .members(List.of(Member.voter(id, host.address())))
-                        .start(world);
+                List<Member> alone = List.of(Member.voter(id, host.address()));
+                CompletableFuture<StopReason> stopped = isHost
+                        ? hostBuilder(host).members(alone).start(world).stopped()
+                        : builder(host, runs).members(alone).start(world).stopped();
                 serves = true;
-                var unused = raft.stopped().thenAccept(reason -> onStopped(reason.text()));
+                var unused = stopped.thenAccept(reason -> onStopped(reason.text()));
             } catch (StartException | StorageException e) {
                 onStopped(String.valueOf(e.getMessage()));
             }

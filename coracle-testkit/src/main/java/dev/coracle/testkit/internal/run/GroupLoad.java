@@ -82,7 +82,9 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
     }
 
     StateMachine<Numbered<C>, Numbered<R>> newMachine(Host host) {
-        return group.diskMachines().isPresent() ? application.newMachineOnDisk(host) : application.newMachine(host, machine -> group.adapt(host, machine));
+        return group.diskMachines().isPresent()
+                ? application.newMachineOnDisk(host)
+                : application.newMachine(host, machine -> group.adapt(host, machine));
     }
 
     void begin() {

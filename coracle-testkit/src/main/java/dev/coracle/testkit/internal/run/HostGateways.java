@@ -1,17 +1,16 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.HostClient;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.RemoteClient;
-import dev.coracle.testkit.internal.world.Processes;
-import dev.coracle.Codec;
 import dev.coracle.GroupType;
+import dev.coracle.HostClient;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
+import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Gateway;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.RaftHostProcess;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -19,8 +18,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +40,10 @@ final class HostGateways {
         this.cluster = cluster;
         this.remote = new RemoteClient<>(
                 processes.bootClient(),
-                world -> HostClient.builder().addresses(processes.addresses()).requestTimeout(Timing.REQUEST_TIMEOUT).open(world),
+                world -> HostClient.builder()
+                        .addresses(processes.addresses())
+                        .requestTimeout(Timing.REQUEST_TIMEOUT)
+                        .open(world),
                 (process, client) -> cluster.calls().run(process, "HostClient.close/0", client::close));
     }
 
@@ -58,11 +58,14 @@ final class HostGateways {
     }
 
     <C, R extends @Nullable Object> Gateway.Factory<C, R> of(String group) {
-        return (host, timeout, random) -> random.nextInt(3) == 0 ? throughHost(group, host, timeout, random) : throughClient(group, timeout, random);
+        return (host, timeout, random) -> random.nextInt(3) == 0
+                ? throughHost(group, host, timeout, random)
+                : throughClient(group, timeout, random);
     }
 
     @SuppressWarnings("unchecked") // The group's type has these commands and results.
-    private <C, R extends @Nullable Object> Gateway<C, R> throughClient(String group, Duration timeout, SplittableRandom random) {
+    private <C, R extends @Nullable Object> Gateway<C, R> throughClient(
+            String group, Duration timeout, SplittableRandom random) {
         HostClient client = remote.get();
         if (!client.equals(setsOf)) {
             setsOf = client;
@@ -72,9 +75,14 @@ final class HostGateways {
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) Objects.requireNonNull(declared.get(name)).type;
         Shards<C, R> shards = (Shards<C, R>) sets.get(name);
         if (shards == null && !name.equals(group)) {
-            // This call waits for a host, so it needs a thread. Until it has returned, shards are reached by their names.
+            // This call waits for a host, so it needs a thread. Until it has returned, shards are reached by their
+            // names.
             var unused = cluster.calls()
-                    .block(remote.process(), "HostClient.shards/2", Timing.REQUEST_TIMEOUT, () -> client.shards(name, type))
+                    .block(
+                            remote.process(),
+                            "HostClient.shards/2",
+                            Timing.REQUEST_TIMEOUT,
+                            () -> client.shards(name, type))
                     .thenAccept(found -> {
                         if (client.equals(setsOf)) {
                             sets.put(name, found);
@@ -82,7 +90,8 @@ final class HostGateways {
                     });
         }
         cluster.calls().note("HostClient.client/2");
-        RaftClient<C, R> chosen = shards == null || random.nextInt(4) == 0 ? client.client(group, type) : byKey(group, shards, random);
+        RaftClient<C, R> chosen =
+                shards == null || random.nextInt(4) == 0 ? client.client(group, type) : byKey(group, shards, random);
         return new Gateway.Remote<>(cluster.calls(), remote, chosen, timeout, random);
     }
 
@@ -98,14 +107,16 @@ final class HostGateways {
         RaftHost started = Objects.requireNonNull(process.host());
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) process.type(group);
         String name = declarationOf(group);
-boolean byName = name.equals(group) || random.nextInt(4) == 0;
-cluster.calls().note(byName ? "RaftHost.client/2" : "RaftHost.shards/2");
-RaftClient<C, R> client = byName ? started.client(group, type) : byKey(group, started.shards(name, type), random);
+        boolean byName = name.equals(group) || random.nextInt(4) == 0;
+        cluster.calls().note(byName ? "RaftHost.client/2" : "RaftHost.shards/2");
+        RaftClient<C, R> client =
+                byName ? started.client(group, type) : byKey(group, started.shards(name, type), random);
         return new Gateway.Remote<>(cluster.calls(), process.process(), client, timeout, random);
     }
 
     /** Finds a key that belongs to a shard by the documented rule, and returns the client that {@code shards} has for that key. */
-    private <C, R extends @Nullable Object> RaftClient<C, R> byKey(String group, Shards<C, R> shards, SplittableRandom random) {
+    private <C, R extends @Nullable Object> RaftClient<C, R> byKey(
+            String group, Shards<C, R> shards, SplittableRandom random) {
         int count = Objects.requireNonNull(declared.get(declarationOf(group))).shards;
         int index = Integer.parseInt(group.substring(group.indexOf('/') + 1));
         while (true) {

@@ -1,13 +1,9 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
-import dev.coracle.testkit.internal.cluster.Operator;
-import dev.coracle.testkit.internal.cluster.RemoteClient;
-import java.util.List;
-import java.util.function.Supplier;
-import dev.coracle.GroupStatus;
 import dev.coracle.RaftHost;
 import dev.coracle.raft.RawNode;
 import dev.coracle.testkit.Invariant;
@@ -15,13 +11,17 @@ import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.check.CallTracker;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.nemesis.OtherClusters;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +32,8 @@ final class HostInspections {
     private final HostCluster cluster;
     private final Processes processes;
     private final CallTracker calls;
-private final Operator operator;
-private final RemoteClient<HostClient> remote;
+    private final Operator operator;
+    private final RemoteClient<HostClient> remote;
     private final SplittableRandom random;
     private long clusterId;
     private boolean over;
@@ -43,8 +43,8 @@ private final RemoteClient<HostClient> remote;
         this.processes = cluster.processes();
         this.calls = cluster.calls();
         this.operator = operator;
-this.remote = remote;
-this.random = random;
+        this.remote = remote;
+        this.random = random;
     }
 
     void begin() {
@@ -69,9 +69,16 @@ this.random = random;
         HostedGroup<?, ?> group =
                 cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
         switch (random.nextInt(10)) {
-            case 0 -> check(calls.block(process, "RaftHost.status/0", Timing.REQUEST_TIMEOUT, host::status), this::checkStatus);
-case 1 -> check(calls.block(process, "RaftHost.status/1", Timing.REQUEST_TIMEOUT, () -> host.status(group.name())), status -> status.ifPresent(this::checkStatus));
-case 2 ->
+            case 0 ->
+                check(
+                        calls.block(process, "RaftHost.status/0", Timing.REQUEST_TIMEOUT, host::status),
+                        this::checkStatus);
+            case 1 ->
+                check(
+                        calls.block(
+                                process, "RaftHost.status/1", Timing.REQUEST_TIMEOUT, () -> host.status(group.name())),
+                        status -> status.ifPresent(this::checkStatus));
+            case 2 ->
                 check(
                         cluster.call(number, "RaftHost.memberStatus/0", host::memberStatus),
                         status -> require(
@@ -85,10 +92,7 @@ case 2 ->
                         calls.make(process, "RaftHost.awaitLeaders/1", timeout, () -> host.awaitLeaders(timeout)),
                         nothing -> checkLeaders(number));
             }
-            case 4 ->
-                check(
-                        cluster.call(number, "RaftHost.balanceLeaders/0", host::balanceLeaders),
-                        this::checkMoved);
+            case 4 -> check(cluster.call(number, "RaftHost.balanceLeaders/0", host::balanceLeaders), this::checkMoved);
             case 5 -> {
                 // The operator restarts the replicas that have stopped. This one may be running.
                 if (group.member(number) != null) {
@@ -102,30 +106,36 @@ case 2 ->
                 }
             }
             case 6 -> checkIdentity(number, host);
-default -> inspectRemotely(host);
-}
-}
+            default -> inspectRemotely(host);
+        }
+    }
 
-private void inspectRemotely(RaftHost host) {
-HostClient client = remote.get();
-switch (random.nextInt(5)) {
-case 0 -> check(remotely("HostClient.members/0", client::members), this::checkMembers);
-case 1 -> check(remotely("HostClient.status/0", client::status), this::checkStatus);
-case 2 -> check(remotely("HostClient.status/1", () -> client.status(Member.voter(host.id(), host.raftAddress()))), this::checkStatus);
-case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
-default -> {
-// The fault REMOVE takes hosts that run. This removes one that is gone anyway.
-long lost = operator.lostId();
-if (lost != 0) {
-check(remotely("HostClient.remove/1", () -> client.remove(lost)), nothing -> checkRemoved(lost));
-}
-}
-}
-}
+    private void inspectRemotely(RaftHost host) {
+        HostClient client = remote.get();
+        switch (random.nextInt(5)) {
+            case 0 -> check(remotely("HostClient.members/0", client::members), this::checkMembers);
+            case 1 -> check(remotely("HostClient.status/0", client::status), this::checkStatus);
+            case 2 ->
+                check(
+                        remotely(
+                                "HostClient.status/1",
+                                () -> client.status(Member.voter(host.id(), host.raftAddress()))),
+                        this::checkStatus);
+            case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
+            default -> {
+                // The fault REMOVE takes hosts that run. This removes one that is gone anyway.
+                long lost = operator.lostId();
+                if (lost != 0) {
+                    check(remotely("HostClient.remove/1", () -> client.remove(lost)), nothing -> checkRemoved(lost));
+                }
+            }
+        }
+    }
 
-private <T extends @Nullable Object> CompletableFuture<T> remotely(String name, Supplier<CompletableFuture<T>> call) {
-return calls.make(remote.process(), name, Inspections.REPORT_TIMEOUT, call);
-}
+    private <T extends @Nullable Object> CompletableFuture<T> remotely(
+            String name, Supplier<CompletableFuture<T>> call) {
+        return calls.make(remote.process(), name, Inspections.REPORT_TIMEOUT, call);
+    }
 
     /** Checks that each group has dropped a removed host, as at least one of its replicas knows. */
     private void checkRemoved(long hostId) {
@@ -137,34 +147,39 @@ return calls.make(remote.process(), name, Inspections.REPORT_TIMEOUT, call);
         }
     }
 
-private void checkMoved(int moved) {
-require(Invariant.LEADERS_SPREAD, moved >= 0 && moved <= cluster.hostedGroups().size(), moved + " leaders are said to have moved");
-}
+    private void checkMoved(int moved) {
+        require(
+                Invariant.LEADERS_SPREAD,
+                moved >= 0 && moved <= cluster.hostedGroups().size(),
+                moved + " leaders are said to have moved");
+    }
 
-private void checkMembers(List<Member> hosts) {
-require(Invariant.CLUSTERS_APART, hosts.stream().noneMatch(host -> host.id() == OtherClusters.UNRELATED_ID), hosts + " belong to another cluster");
-}
+    private void checkMembers(List<Member> hosts) {
+        require(
+                Invariant.CLUSTERS_APART,
+                hosts.stream().noneMatch(host -> host.id() == OtherClusters.UNRELATED_ID),
+                hosts + " belong to another cluster");
+    }
 
     private void checkIdentity(int number, RaftHost host) {
         Stream.of("id/0", "raftAddress/0", "members/0", "clusterName/0", "clusterId/0", "stopped/0", "replica/2")
                 .forEach(name -> calls.note("RaftHost." + name));
         checkMembers(host.members());
-clusterId = clusterId == 0 ? host.clusterId() : clusterId;
+        clusterId = clusterId == 0 ? host.clusterId() : clusterId;
         require(
                 Invariant.CLUSTERS_APART,
                 host.clusterId() == clusterId
                         && !host.clusterName().isEmpty()
-                        && host.raftAddress().equals(processes.address(number))
-                        ,
+                        && host.raftAddress().equals(processes.address(number)),
                 "host " + number + " belongs to the cluster " + host.clusterId() + " of " + host.members());
     }
 
     private void checkStatus(HostStatus status) {
-checkMembers(status.hosts());
-status.groups().forEach(this::checkStatus);
-}
+        checkMembers(status.hosts());
+        status.groups().forEach(this::checkStatus);
+    }
 
-private void checkStatus(GroupStatus status) {
+    private void checkStatus(GroupStatus status) {
         HostedGroup<?, ?> group = cluster.group(status.name());
         long leader = group.raftChecker().leaderOf(status.term());
         require(

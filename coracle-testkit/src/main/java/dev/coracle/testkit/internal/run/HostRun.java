@@ -1,10 +1,8 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.GroupType;
-import dev.coracle.testkit.internal.world.Host;
-import java.util.function.Function;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
+import dev.coracle.GroupType;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
@@ -22,6 +20,7 @@ import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.nemesis.MemberFaults;
 import dev.coracle.testkit.internal.nemesis.Nemesis;
 import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +33,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +96,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
         RemoteClient<ClusterClient> console = steps.openConsole();
-        inspections = new HostInspections(cluster, operator, gateways.remote(),  random.split());
+        inspections = new HostInspections(cluster, operator, gateways.remote(), random.split());
         nemesis = new Nemesis(
                 cluster,
                 random.split(),
@@ -106,9 +106,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 loads.stream().map(GroupLoad::target).toList(),
                 new MemberFaults(cluster, operator, console),
                 new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
-console.discardIfUnanswered();
-gateways.remote().discardIfUnanswered();
-}),
+                    console.discardIfUnanswered();
+                    gateways.remote().discardIfUnanswered();
+                }),
                 releases,
                 !settings.leases());
         nemesis.setDeclareGroups(this::declareLater);
@@ -124,19 +124,22 @@ gateways.remote().discardIfUnanswered();
             declared.put(group, load);
             applications.put(group, load.application());
         }
-        
+
         Function<Host, GroupType<?, ?, ?>> types = host -> Application.type(
-                                name,
-                                host,
-                                applications,
-                                group -> Objects.requireNonNull(declared.get(group))
-                                        .newMachine(host))
-                        .snapshotEntries(snapshotEntries)
-                        .catchUpEntries(catchUpEntries)
-                        .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
-cluster.declare(name, shards, types);
-shared.gateways().onDeclared(name, shards, types.apply(shared.gateways().remote().process().host()));
-}
+                        name,
+                        host,
+                        applications,
+                        group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
+                .snapshotEntries(snapshotEntries)
+                .catchUpEntries(catchUpEntries)
+                .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
+        cluster.declare(name, shards, types);
+        shared.gateways()
+                .onDeclared(
+                        name,
+                        shards,
+                        types.apply(shared.gateways().remote().process().host()));
+    }
 
     private boolean declareLater() {
         if (loads.size() > firstGroups) {

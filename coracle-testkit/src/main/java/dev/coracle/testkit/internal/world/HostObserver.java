@@ -8,8 +8,11 @@ import org.jspecify.annotations.Nullable;
 /** Learns of the replicas that a host starts. */
 public interface HostObserver {
     /** Called with a replica's new state machine. Returns what the replica is to apply its commands to. */
-    <C, R extends @Nullable Object> StateMachine<C, R> onMachine(World.Replica replica, StateMachine<C, R> machine);
+    default <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
+            World.Replica replica, StateMachine<C, R> machine) {
+        return machine;
+    }
 
     /** Called when a node begins to run. The first is that of the root group. */
-    void onNode(String group, RaftNode node);
+    default void onNode(String group, RaftNode node) {}
 }

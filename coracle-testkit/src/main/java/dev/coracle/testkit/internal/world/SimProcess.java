@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.node.transport.Burst;
 import dev.coracle.Caller;
 import dev.coracle.Heap;
 import dev.coracle.Network;
@@ -9,6 +8,7 @@ import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.transport.Burst;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.BugError;
@@ -62,7 +62,7 @@ public final class SimProcess {
     private final Consumer<BooleanSupplier> passTime;
     private final Map<Long, SimulatedNetwork.Observer> observers = new HashMap<>();
     private @Nullable RaftNode node;
-    private @Nullable HostObserver hostObserver;
+    private HostObserver hostObserver = new HostObserver() {};
     private Heap heap = Heap.UNKNOWN;
     private boolean ended;
     private long pausedUntilNanos;
@@ -144,7 +144,7 @@ public final class SimProcess {
         return node;
     }
 
-    /** Lets this process run a host, whose replicas it reports to {@code observer}. */
+    /** Sets who learns of the replicas of the host that starts in this process. */
     public void setHostObserver(HostObserver observer) {
         hostObserver = observer;
     }
@@ -443,9 +443,7 @@ public final class SimProcess {
 
         @Override
         public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
-            if (hostObserver == null) {
-                return World.Threads.super.share(name, clock, onError);
-            }
+
             return new SimulatedPools(SimProcess.this, clock, onError, hostObserver);
         }
 
