@@ -4,11 +4,9 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -53,13 +51,7 @@ final class Hosts implements AutoCloseable {
     }
 
     String address(int number) {
-        return addresses.computeIfAbsent(number, absent -> {
-            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                return "127.0.0.1:" + socket.getLocalPort();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
+        return addresses.computeIfAbsent(number, absent -> "127.0.0.1:" + TestPorts.take());
     }
 
     Path directory(int number) {
@@ -95,6 +87,24 @@ final class Hosts implements AutoCloseable {
             start(number, groups.apply(first(number)));
         }
         hosts.values().forEach(host -> host.awaitLeaders(PATIENCE).join());
+    }
+
+    /** Waits until a host's replica of a group has stopped, and returns the reason. */
+    static String awaitStop(RaftHost host, String group) {
+        Cluster.until(
+                group + " stops",
+                () -> host.status(group)
+                        .filter(status -> status.state() == GroupStatus.State.STOPPED)
+                        .isPresent());
+        return host.status(group).orElseThrow().problem().orElseThrow();
+    }
+
+    /** Waits until all of a host's groups have these voters. */
+    static void awaitVoters(RaftHost host, Long... voters) {
+        Cluster.until(
+                "the voters are " + List.of(voters),
+                () -> host.status().groups().stream()
+                        .allMatch(group -> group.voters().equals(List.of(voters))));
     }
 
     RaftHost get(int number) {
