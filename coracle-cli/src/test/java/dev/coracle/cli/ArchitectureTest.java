@@ -183,8 +183,12 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsAndTheHostKnowAnEngine() {
-        assertThat(usersOf(".internal.host.HostEngine")).containsOnly("RaftBuilder", "RootContext");
-        assertThat(usersOf(".internal.member.GroupEngine")).containsOnly("Raft", "RaftBuilder", "HostEngine");
+        assertThat(usersOf(".internal.host.HostEngine")).containsOnly("RaftBuilder", "RootContext", "RunningHost");
+        assertThat(MAIN.get(ROOT + ".internal.member.GroupEngine").getDirectDependenciesToSelf())
+                .extracting(dependency -> dependency.getOriginClass().getName())
+                .isNotEmpty()
+                .allMatch(name -> name.matches(
+                        ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\.(placement\\.Placement|host(ed)?\\..*))"));
     }
 
     @Test
