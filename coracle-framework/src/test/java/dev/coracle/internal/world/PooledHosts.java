@@ -114,10 +114,7 @@ final class PooledHosts implements AutoCloseable {
             this.id = id;
             pools = new RealThreads().share("pooled" + id, System::nanoTime, errors::add);
             files = new HostStorage(
-                    new FileDisk(),
-                    directory,
-                    SharedLogOptions.of(
-                            WalOptions.DEFAULTS.withSegmentBytes(Integer.getInteger("segmentBytes", 1 << 20))));
+                    new FileDisk(), directory, SharedLogOptions.of(WalOptions.DEFAULTS.withSegmentBytes(1 << 20)));
             for (int group = 0; group < groups; group++) {
                 replicas.add(new Replica(this, group));
             }
