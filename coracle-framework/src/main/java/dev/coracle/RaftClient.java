@@ -3,8 +3,10 @@ package dev.coracle;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.client.HostedStoreRoute;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.client.ResultUnwrapper;
+import dev.coracle.internal.client.StoreCaller;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
@@ -23,6 +25,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +99,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
-        /** Accepts only a cluster of this {@link RaftBuilder#kind}. By default that is any application, but no store. */
+        /** Accepts only a cluster of this {@link RaftBuilder#kind}. By default that is any application, but no store.
+         * A store may also be a group of hosts. */
         public Builder<C, R> kind(ClusterKind value) {
             kind = Objects.requireNonNull(value, "kind");
             return this;
@@ -217,7 +221,10 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     private RaftClient(Builder<C, R> builder, World world) {
-        Caller caller = world.networks().caller(builder.credentials, builder.kind.toString());
+        Function<String, Caller> callers = kind -> world.networks().caller(builder.credentials, kind);
+        Caller caller = builder.kind.equals(ClusterKind.STORE)
+                ? new StoreCaller(callers)
+                : callers.apply(builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
         ClientRoute route = new ClientRoute(
                 builder.addresses,
@@ -233,9 +240,13 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 new OperatorCalls(route.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;
         members = () -> route.members().members();
+        Runnable closeGroup = caller instanceof StoreCaller store
+                ? new HostedStoreRoute(route, store, worker, world.threads().dependents())::close
+                : () -> {};
         onClose = () -> {
             operatorCalls.close();
             route.close();
+            closeGroup.run();
         };
         Codec<C> codec = builder.commands;
         ToIntFunction<? super C> commandVersion = builder.commandVersion;

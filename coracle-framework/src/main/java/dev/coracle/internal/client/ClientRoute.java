@@ -2,6 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.command.QueryTask;
@@ -23,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,9 @@ public final class ClientRoute extends Route {
 
     private volatile boolean closed;
     private volatile @Nullable ClientTarget target;
+
+    /** Gives the route that takes the requests if the cluster is one of hosts; null if they are meant for the hosts themselves. */
+    private volatile @Nullable Supplier<Route> onHosts;
 
     /** The reason why the last search found no leader. */
     private volatile String noLeaderReason;
@@ -101,6 +106,15 @@ public final class ClientRoute extends Route {
         return cluster.members();
     }
 
+    void forwardOnHosts(Supplier<Route> group) {
+        onHosts = group;
+    }
+
+    private @Nullable Route forwardedTo() {
+        Supplier<Route> group = onHosts;
+        return group != null && members().kind().equals(Kinds.HOST) ? group.get() : null;
+    }
+
     public void close() {
         closed = true;
         targets.forEach(ClientTarget::close);
@@ -137,6 +151,10 @@ public final class ClientRoute extends Route {
 
     @Override
     public boolean knowsLeader(long expected) {
+        Route group = forwardedTo();
+        if (group != null) {
+            return group.knowsLeader(expected);
+        }
         ClientTarget current = target;
         return current != null
                 && current.acceptsRequests()
@@ -145,7 +163,13 @@ public final class ClientRoute extends Route {
 
     @Override
     public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
+        // In this order, since the kind is known before there is a target.
         ClientTarget current = target;
+        Route group = forwardedTo();
+        if (group != null) {
+            group.send(attempt, leftNanos);
+            return;
+        }
         long clusterId = cluster.id();
         if (current != null) {
             current.retireIfUnwatched(attempt.tryDeadlineNanos() - leftNanos);

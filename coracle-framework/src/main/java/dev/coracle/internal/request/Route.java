@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Delivers attempts to the leader, and holds ("parks") those that await a retry. Thread-safe. */
 public abstract class Route {
     /** Sorted by attempt number, so that the oldest is retried first. */
-    private final ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
+    private ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
 
     private final AtomicLong attempts = new AtomicLong();
 
@@ -42,6 +42,11 @@ public abstract class Route {
 
     public final OverrunWatchdog overruns() {
         return overruns;
+    }
+
+    /** For a route that sends the attempts of another one: it lists and wakes those. Called before this route is used. */
+    public final void parkWith(Route owner) {
+        parked = owner.parked;
     }
 
     final long nextAttempt() {
