@@ -139,7 +139,8 @@ final class DirectorySetup {
         String conflict = null;
         if (!Kinds.mayShareCluster(settings.kind, found.kind())) {
             conflict = name("dataDirectory") + ": the cluster there runs " + Kinds.describe(found.kind())
-                    + ", but this member runs " + Kinds.describe(settings.kind);
+                    + ", but this member runs " + Kinds.describe(settings.kind)
+                    + (settings.isHost() ? ", which cannot continue the data of a single member" : "");
         } else if (settings.dialect != null && settings.dialect != found.dialect()) {
             conflict = name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
                     + " is not the dialect of the cluster there, " + ClusterFile.dialectText(found.dialect());
