@@ -6,6 +6,7 @@ import dev.coracle.internal.settings.TypeSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
@@ -43,13 +44,38 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(
             String name, Function<String, ? extends S> machines, Codec<C> commands, Codec<R> results) {
+        Objects.requireNonNull(machines, "machines");
+        return create(name, (group, world) -> () -> machines.apply(group), false, commands, results);
+    }
+
+    /**
+     * Creates the type of a library's service, with its {@link #ownApplier}; otherwise as {@link #of}.
+     *
+     * @param services gets the host's world and returns a new service; called for each start of a replica
+     */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofService(
+            String name,
+            Function<World, ? extends GroupService<C, R, S>> services,
+            Codec<C> commands,
+            Codec<R> results) {
+        Objects.requireNonNull(services, "services");
+        return GroupType.<C, R, S>create(name, (group, world) -> services.apply(world), true, commands, results);
+    }
+
+    private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> create(
+            String name,
+            BiFunction<String, World, GroupService<C, R, S>> services,
+            boolean isService,
+            Codec<C> commands,
+            Codec<R> results) {
         return new GroupType<>(new TypeSettings<C, R, S>(
                 GroupNames.require("type", name),
-                Objects.requireNonNull(machines, "machines"),
+                services,
+                isService,
                 new Settings<>(
                         Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(results, "results")),
                 List.of(),
-                false));
+                isService));
     }
 
     /** The name that the hosts record for each group of this type. */
@@ -131,7 +157,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         List<Function<String, ? extends RaftListener>> all = Stream.concat(
                         type.listeners().stream(), Stream.of(Objects.requireNonNull(listeners, "listeners")))
                 .toList();
-        return new GroupType<>(new TypeSettings<>(name(), type.machines(), type.template(), all, type.ownApplier()));
+        return new GroupType<>(
+                new TypeSettings<>(name(), type.services(), type.isService(), type.template(), all, type.ownApplier()));
     }
 
     /**
@@ -139,14 +166,15 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * For a few groups on which others depend, such as locks. By default the host's groups share a pool.
      */
     public GroupType<C, R, S> ownApplier(boolean value) {
-        return new GroupType<>(new TypeSettings<>(name(), type.machines(), type.template(), type.listeners(), value));
+        return new GroupType<>(new TypeSettings<>(
+                name(), type.services(), type.isService(), type.template(), type.listeners(), value));
     }
 
     private GroupType<C, R, S> with(Consumer<RaftBuilder<C, R, S>> change) {
         Settings<C, R, S> changed = type.template().copy();
         change.accept(new RaftBuilder<>(changed));
-        return new GroupType<>(
-                new TypeSettings<>(name(), type.machines(), changed, type.listeners(), type.ownApplier()));
+        return new GroupType<>(new TypeSettings<>(
+                name(), type.services(), type.isService(), changed, type.listeners(), type.ownApplier()));
     }
 
     TypeSettings<C, R, S> settings() {

@@ -103,6 +103,25 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * The service of this host's replica of a group; empty unless the replica runs and its type is {@linkplain GroupType#ofService
+     * a service's}.
+     *
+     * @throws IllegalArgumentException if this host has not declared the group with this type
+     */
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
+            String name, GroupType<C, R, S> type) {
+        return replica(name, type).map(replica -> replica.engine().settings().service);
+    }
+
+    static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void startService(
+            GroupEngine<C, R, S> engine) {
+        GroupService<C, R, S> service = engine.settings().service;
+        if (service != null) {
+            service.start(new Raft<>(engine, true));
+        }
+    }
+
+    /**
      * Starts a stopped replica again, with a new state machine; done when it has restored its snapshot. Nothing is done if it
      * runs. Fails with a {@link RaftException} that has the reason if the replica cannot start.
      *

@@ -258,8 +258,12 @@ public final class RaftHostBuilder {
         Settings<CatalogueCommand, String, Catalogue> checked = settings.copy();
         checked.setMachine(new Catalogue());
         check(checked);
-        RunningHost host =
-                RunningHost.start(checked, declarations, (type, group) -> newReplica(type, group, checked), world);
+        RunningHost host = RunningHost.start(
+                checked,
+                declarations,
+                (type, group) -> newReplica(type, group, checked, world),
+                RaftHost::startService,
+                world);
         return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations);
     }
 
@@ -285,8 +289,9 @@ public final class RaftHostBuilder {
                 "must be at most " + ReplicaRow.MAX_HOST_ID + " on a host");
     }
 
-    private static Settings<?, ?, ?> newReplica(TypeSettings<?, ?, ?> type, String group, Settings<?, ?, ?> host) {
-        Settings<?, ?, ?> replica = type.newReplica(group, host);
+    private static Settings<?, ?, ?> newReplica(
+            TypeSettings<?, ?, ?> type, String group, Settings<?, ?, ?> host, World world) {
+        Settings<?, ?, ?> replica = type.newReplica(group, host, world);
         if (replica.stateCodec == null) {
             replica.stateCodec = RaftBuilder.stateCodecOf(replica.machine);
         }

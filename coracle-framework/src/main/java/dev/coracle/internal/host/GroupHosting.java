@@ -35,6 +35,7 @@ import dev.coracle.wal.shared.SharedLogOptions;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,7 @@ final class GroupHosting implements Hosting {
     private final DeclaredGroups declared;
     private final Catalogue catalogue;
     private final HostBudgets budgets;
+    private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
     private final HostStorage storage;
     private final World.Pools pools;
 
@@ -75,12 +77,14 @@ final class GroupHosting implements Hosting {
             World world,
             DeclaredGroups declared,
             Catalogue catalogue,
-            HostBudgets budgets) {
+            HostBudgets budgets,
+            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
         this.settings = settings;
         this.world = world;
         this.declared = declared;
         this.catalogue = catalogue;
         this.budgets = budgets;
+        this.onReplicaStarted = onReplicaStarted;
         Path path = Objects.requireNonNull(settings.dataDirectory);
         WalOptions journal = WalOptions.DEFAULTS
                 .withSegmentBytes(settings.segmentBytes)
@@ -131,8 +135,8 @@ final class GroupHosting implements Hosting {
         HostFiles files =
                 new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
         Placement placement = new Placement(catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources);
-        ReplicaFactory factory =
-                new ReplicaFactory(settings, root, resources, network, placement, files, pools, budgets);
+        ReplicaFactory factory = new ReplicaFactory(
+                settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
         ReplicaSet replicas = new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor);
         ClusterFile file = directory.member();
         parts = new Parts(

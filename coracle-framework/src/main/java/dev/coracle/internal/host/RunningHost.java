@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Starts a host with its groups, and serves the requests that concern more than one of them. Thread-safe. */
@@ -52,11 +53,13 @@ public final class RunningHost {
      *
      * @param settings those of the root group, with the skipped entries of all groups
      * @param newReplica creates a replica's settings from its type and its group's name
+     * @param onReplicaStarted gets each replica whose node has begun to run
      */
     public static RunningHost start(
             Settings<CatalogueCommand, String, Catalogue> settings,
             Declarations declarations,
             BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica,
+            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted,
             World world)
             throws StartException, StorageException {
         DeclaredGroups declared = new DeclaredGroups(declarations, newReplica);
@@ -67,7 +70,7 @@ public final class RunningHost {
         settings.budgets = budgets.forGroup(HostStorage.ROOT);
         Settings<CatalogueCommand, String, Catalogue> ofRoot = settings.copy();
         ofRoot.skippedEntries = List.of();
-        GroupHosting hosting = new GroupHosting(settings, world, declared, settings.machine, budgets);
+        GroupHosting hosting = new GroupHosting(settings, world, declared, settings.machine, budgets, onReplicaStarted);
         RunningHost host = null;
         boolean started = false;
         try {

@@ -85,8 +85,8 @@ final class HostRoute extends Route implements RequestOrigin {
         int kind = attempt.task().kind();
         if (local == null) {
             sendElsewhere(attempt, leftNanos);
-        } else if (kind == CallKind.QUERY || kind == CallKind.REQUIRE_VERSION) {
-            // A client's task of these kinds cannot be performed as it is.
+        } else if (kind == CallKind.QUERY || kind == CallKind.REQUIRE_VERSION || local.settings().service != null) {
+            // A client's task of these kinds cannot be performed as it is, and a service must check each command.
             LocalCall call = new LocalCall(attempt, attempt.tryDeadlineNanos());
             overruns().enter(call);
             local.calls()

@@ -26,6 +26,7 @@ import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.NativeFormat;
@@ -36,6 +37,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +53,7 @@ public final class ReplicaFactory {
     private final HostFiles files;
     private final World.Pools pools;
     private final HostBudgets budgets;
+    private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
     private final ApplyGuard guard = new ApplyGuard();
 
     /** Serves all groups without threads of their own, so that one task completes the futures of many. */
@@ -68,13 +71,15 @@ public final class ReplicaFactory {
             Placement placement,
             HostFiles files,
             World.Pools pools,
-            HostBudgets budgets) {
+            HostBudgets budgets,
+            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
         this.host = host;
         this.network = network;
         this.placement = placement;
         this.files = files;
         this.pools = pools;
         this.budgets = budgets;
+        this.onReplicaStarted = onReplicaStarted;
         root = rootGroup.context();
         rootGate = rootGroup.gate();
         timer = rootResources.timer;
@@ -88,7 +93,16 @@ public final class ReplicaFactory {
         return guard.protect(new CallbackDispatcher(threads, host.callbackExecutor));
     }
 
-    GroupThreads threadsOf(String group, boolean reserved) {
+    /** @param type null if this host does not have it */
+    GroupThreads threadsOf(String group, @Nullable TypeSettings<?, ?, ?> type) {
+        boolean reserved = type != null && type.ownApplier();
+        if (type != null && type.isService()) {
+            World.Threads own = pools.forGroup(group, reserved).reserved();
+            return new GroupThreads(
+                    own,
+                    guard.protect(new CallbackDispatcher(own, null)),
+                    new ApplicationQueue(own.dependents(), timer));
+        }
         World.Threads threads = pools.forGroup(group, reserved);
         return new GroupThreads(
                 threads,
@@ -134,6 +148,7 @@ public final class ReplicaFactory {
                                     new ReplicaCalls(engine.calls(), threads.queue())));
             nodeStart.run(false);
             protocol.start();
+            onReplicaStarted.accept(engine);
             return new StartedReplica(
                     lifecycle,
                     storage,

@@ -53,7 +53,7 @@ public final class ReplicaSlot {
         this.plan = plan;
         this.factory = factory;
         this.files = files;
-        threads = factory.threadsOf(name, plan != null && plan.type().ownApplier());
+        threads = factory.threadsOf(name, plan == null ? null : plan.type());
         worker = threads.threads()
                 .worker("coracle-start-" + name, thrown -> refuse(ApplicationCode.describe(thrown), thrown));
     }
