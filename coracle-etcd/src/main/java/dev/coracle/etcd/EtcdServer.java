@@ -137,12 +137,14 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         /**
-         * Opens the ports. It does not wait for a leader. The server closes by itself when the member stops.
+         * Opens the ports. It does not wait for a leader. The server closes by itself when the member stops or the store
+         * is closed. So a host's replica that is restarted needs a new server.
          *
-         * @param store one that {@link Store#start} has returned
+         * @param store one that {@link Store#start} or {@link Store.Builder#on} has returned
          * @throws IOException if it cannot listen at one of the URLs
          * @throws IllegalArgumentException if the store has no member, or TLS and the schemes of the URLs do not fit together
-         * @throws IllegalStateException if the application's gRPC libraries do not work together
+         * @throws IllegalStateException if the application's gRPC libraries do not work together, or the store is on a host whose
+         *     replica does not run
          */
         public EtcdServer start(Store store) throws IOException {
             if (listenUrls.stream().anyMatch(ClientUrls::isEncrypted) != (tls != null)) {
@@ -212,7 +214,7 @@ public final class EtcdServer implements AutoCloseable {
         ports.repeat(methods::tick, settings.tick);
         ports.repeat(advertiser::tick, settings.tick);
         // Otherwise clients would stay with a member whose watches are silent for ever.
-        var unused = raft.stopped()
+        var unused = backend.ended()
                 .thenRunAsync(
                         this::close,
                         task -> DaemonThreads.named("coracle-etcd-close")

@@ -66,7 +66,8 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                                         + " Another process may have had the lock while this one still worked.")
                         .tags(tags)
                         .register(registry));
-        if (store.member().isPresent()) {
+        // A host's replica may start later, but its store always has a capacity.
+        if (store.member().isPresent() || store.capacity().isPresent()) {
             bindSize(registry);
             bindCapacity(registry);
         }
@@ -147,7 +148,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
 
     /** A member that has stopped does not know the size any more. */
     private boolean hasStopped() {
-        return store.member().orElseThrow().stopped().isDone();
+        return store.member().map(member -> member.stopped().isDone()).orElse(true);
     }
 
     private void gauge(String name, String description, Supplier<Number> value, MeterRegistry registry) {

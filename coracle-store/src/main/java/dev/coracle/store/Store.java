@@ -2,9 +2,11 @@ package dev.coracle.store;
 
 import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
+import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
+import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
@@ -12,8 +14,10 @@ import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.client.RemoteCluster;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.facade.ProcessNames;
+import dev.coracle.store.internal.member.HostedCluster;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.member.StoreService;
 import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -43,6 +47,12 @@ import org.jspecify.annotations.Nullable;
  * become {@code %25}, {@code %2F} and {@code %3A}. Only {@link #lockAt} and {@link #electionAt} take a name as it is.
  */
 public interface Store extends AutoCloseable {
+    /** The name under which hosts declare the store's group, see {@link Builder#on}. */
+    String GROUP = StoreService.GROUP;
+
+    /** The type of the store's group. Its settings for snapshots and its listeners may be changed, and no others. */
+    GroupType<?, ?, ?> TYPE = StoreService.TYPE;
+
     /** Collects the settings of a store that do not belong to its member or client. */
     final class Builder {
         private Duration leaseTtl = Duration.ofSeconds(10);
@@ -107,7 +117,7 @@ public interface Store extends AutoCloseable {
                     Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             member.accept(builder);
             machine.configure(builder);
-            World own = reserved(actual);
+            World own = StoreMember.reserved(actual);
             return open(
                     new StoreMember(builder.start(own), machine, own),
                     actual,
@@ -115,7 +125,21 @@ public interface Store extends AutoCloseable {
         }
 
         /**
-         * Connects to members. None is asked before the first request.
+         * Uses the store that a host runs beside its other groups. Each host declares it with {@code group(Store.GROUP,
+         * Store.TYPE)}, and then serves it whether or not it calls this. While the host's own replica does not run, the store
+         * uses the other hosts. It ends when the host stops; closing it leaves the host running.
+         *
+         * @throws IllegalArgumentException if the host has not declared the store
+         */
+        public Store on(RaftHost host) {
+            return open(
+                    new HostedCluster(host),
+                    world == null ? World.real() : world,
+                    () -> CompletableFuture.completedFuture(true));
+        }
+
+        /**
+         * Connects to members, or to hosts that run the store. None is asked before the first request.
          *
          * @param client sets at least the addresses
          */
@@ -125,14 +149,8 @@ public interface Store extends AutoCloseable {
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
-            RaftClient<Request, Reply> opened = builder.open(reserved(actual));
+            RaftClient<Request, Reply> opened = builder.open(StoreMember.reserved(actual));
             return open(new RemoteCluster(opened), actual, opened::checkAdministrator);
-        }
-
-        /** The world of the member or the client, whose futures must not wait behind the application's callbacks. */
-        private static World reserved(World world) {
-            return new World(
-                    world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
         }
 
         private Store open(Cluster cluster, World actual, Supplier<CompletableFuture<?>> roleCheck) {
@@ -255,13 +273,14 @@ public interface Store extends AutoCloseable {
     }
 
     /**
-     * The member, for its status, its backups and changes of members; empty in a process that has connected. The callbacks of its
+     * The member, for its status, its backups and changes of members; empty in a process that has connected. On a host it is
+     * the host's replica: empty unless that runs, and a new one after {@link RaftHost#restart}. The callbacks of its
      * futures share a pool with the store's own steps, so fewer than 256 of them may block at once.
      */
     Optional<Raft<?, ?, ?>> member();
 
     /**
-     * Ends the watches, gives up all holds, which count as lost, and closes the member or the client. If the cluster does not
+     * Ends the watches, gives up all holds, which count as lost, and closes the member or the client, but no host. If the cluster does not
      * confirm that within two seconds, the locks become free when the lease ends.
      */
     @Override

@@ -8,7 +8,7 @@ import java.time.Duration;
 
 /** A member in a process of its own, which exits at its first {@link OutOfMemoryError}. */
 record MemberProcess(Process process, String address) implements AutoCloseable {
-    private static final String LISTENS = "listens on ";
+    static final String LISTENS = "listens on ";
 
     /** Runs a member in a directory, and a learner if it is given an address to join. It ends with its input. */
     public static void main(String[] arguments) throws Exception {
@@ -26,7 +26,12 @@ record MemberProcess(Process process, String address) implements AutoCloseable {
 
     /** Returns when the member has started. The arguments are those of {@link #main}. */
     static MemberProcess start(String options, String... arguments) throws IOException {
-        Process process = JavaProcess.start(options + " -XX:+ExitOnOutOfMemoryError", MemberProcess.class, arguments);
+        return start(options, MemberProcess.class, arguments);
+    }
+
+    /** The same for another program that prints its address. */
+    static MemberProcess start(String options, Class<?> main, String... arguments) throws IOException {
+        Process process = JavaProcess.start(options + " -XX:+ExitOnOutOfMemoryError", main, arguments);
         BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
         for (String line = out.readLine(); line != null; line = out.readLine()) {
             if (line.startsWith(LISTENS)) {

@@ -11,9 +11,11 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.RemoteCluster;
 import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.ChangeFeed;
+import dev.coracle.store.internal.member.HostedCluster;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.member.StoreMember;
 import dev.coracle.store.internal.model.Reply;
@@ -31,6 +33,7 @@ public final class Backend {
     private final StoreMachine machine;
     private final Requests requests;
     private final Executor readers;
+    private final CompletableFuture<?> ended;
     private volatile boolean closing;
 
     /**
@@ -38,14 +41,25 @@ public final class Backend {
      *
      * @param readers runs the reads that are too long for an event loop; the limit on calls bounds its queue
      * @throws IllegalArgumentException if the store has no member in this process
+     * @throws IllegalStateException if it is on a host whose replica does not run
      */
     public Backend(Store store, Executor readers) {
-        if (!(store instanceof DefaultStore own && own.cluster() instanceof StoreMember local)) {
+        if (!(store instanceof DefaultStore own) || own.cluster() instanceof RemoteCluster) {
             throw new IllegalArgumentException(
                     "store: it must have a member in this process; use Store.start, not Store.connect");
         }
-        member = local;
-        raft = member.member().orElseThrow();
+        if (own.cluster() instanceof HostedCluster hosted) {
+            member = hosted.local()
+                    .orElseThrow(() -> new IllegalStateException(
+                            "store: this host's replica must run, but has not started yet or has stopped; wait for"
+                                    + " RaftHost.awaitLeaders, or see RaftHost.status(Store.GROUP) for the reason"));
+            raft = member.member().orElseThrow();
+            ended = CompletableFuture.anyOf(raft.stopped(), hosted.closed());
+        } else {
+            member = (StoreMember) own.cluster();
+            raft = member.member().orElseThrow();
+            ended = raft.stopped();
+        }
         machine = member.machine();
         requests = own.requests();
         this.readers = readers;
@@ -53,6 +67,11 @@ public final class Backend {
 
     public Raft<?, ?, ?> raft() {
         return raft;
+    }
+
+    /** Completes when the member has stopped, or the store is closed. */
+    public CompletableFuture<?> ended() {
+        return ended;
     }
 
     public Requests requests() {

@@ -12,8 +12,10 @@ import dev.coracle.store.internal.model.State;
  * A member that is alone receives no snapshot. It gets more, and these things are counted.
  *
  * @param sessionBytes what the client sessions take, which are part of each snapshot
+ * @param hosted whether the member is a host's replica. It then divides only half of the heap, and leaves the rest to the other
+ *     groups and the shared log.
  */
-record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
+record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, boolean hosted) {
     /** What a member of a cluster leaves beside a quarter of its heap. */
     private static final long RESERVE_BYTES = 48 << 20;
 
@@ -28,6 +30,10 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
 
     /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
     private static final long SMALL_BYTES = 16 << 10;
+
+    HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
+        this(member, heap, sessionBytes, alone, false);
+    }
 
     /** What the newest keys and the leases take. */
     long usedBytes(State state) {
@@ -58,22 +64,29 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
 
     /** Watches need some history, even if the store is too large for the heap. */
     long leastHistoryBytes() {
-        return heap.maxBytes() / 32;
+        return ownBytes() / 32;
+    }
+
+    private long ownBytes() {
+        return hosted ? heap.maxBytes() / 2 : heap.maxBytes();
     }
 
     private long stateBytes() {
-        long quarter = heap.maxBytes() / 4;
+        long quarter = ownBytes() / 4;
         long inCluster = (3 * quarter - Math.min(quarter, RESERVE_BYTES)) / 2 - sessionBytes;
         // A snapshot that is being written has the sessions a second time.
-        long single =
-                Math.min(heap.maxBytes() - ALONE_RESERVE_BYTES, 2 * quarter + ALONE_EXTRA_BYTES) - 2 * sessionBytes;
+        long single = Math.min(ownBytes() - ALONE_RESERVE_BYTES, 2 * quarter + ALONE_EXTRA_BYTES) - 2 * sessionBytes;
         return alone ? Math.max(inCluster, single) : inCluster;
     }
 
     /** The heap and its limit, for the middle of a sentence. */
     String describe() {
-        return "the heap of node " + Long.toUnsignedString(member) + " has " + sizeOf(heap.maxBytes())
+        // The lower half of a replica's id is its host's.
+        String owner =
+                hosted ? "host " + Integer.toUnsignedString((int) member) : "node " + Long.toUnsignedString(member);
+        return "the heap of " + owner + " has " + sizeOf(heap.maxBytes())
                 + ", of which "
+                + (hosted ? "half is left to its other groups, and " : "")
                 + (sessionBytes == 0 ? "" : "results kept for clients take " + sizeOf(sessionBytes) + ", and ")
                 + "keys, values and leases may take " + sizeOf(limitBytes());
     }

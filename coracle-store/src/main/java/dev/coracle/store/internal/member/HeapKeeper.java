@@ -49,11 +49,11 @@ final class HeapKeeper {
     private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(true);
     private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
 
-    HeapKeeper(Raft<Request, Reply, ?> raft, StoreMachine machine, Heap own, long nowNanos) {
+    HeapKeeper(Raft<Request, Reply, ?> raft, StoreMachine machine, Heap own, boolean hosted, long nowNanos) {
         this.raft = raft;
         this.machine = machine;
         gate = machine.gate();
-        heaps = new MemberHeaps(raft.id(), own);
+        heaps = new MemberHeaps(raft.id(), own, hosted);
         active = own.isKnown();
         askedNanos = nowNanos - ASK_NANOS;
         nextWarningNanos = nowNanos;

@@ -15,6 +15,7 @@ import java.util.Map;
 final class MemberHeaps {
     private final long self;
     private final Heap own;
+    private final boolean hosted;
 
     /** Has every member that was asked, also without an answer. */
     private final Map<Long, Heap> stated = new HashMap<>();
@@ -22,9 +23,10 @@ final class MemberHeaps {
     private long sessionBytes;
     private long newestRound = -1;
 
-    MemberHeaps(long self, Heap own) {
+    MemberHeaps(long self, Heap own, boolean hosted) {
         this.self = self;
         this.own = own;
+        this.hosted = hosted;
     }
 
     /** @param round rises with each question; one that has waited for a silent member may end after a later one */
@@ -54,7 +56,7 @@ final class MemberHeaps {
         for (Member member : members) {
             Heap heap = member.id() == self ? own : stated.getOrDefault(member.id(), Heap.UNKNOWN);
             if (heap.isKnown()) {
-                budgets.add(new HeapBudget(member.id(), heap, sessionBytes, members.size() == 1));
+                budgets.add(new HeapBudget(member.id(), heap, sessionBytes, members.size() == 1, hosted));
             }
         }
         return List.copyOf(budgets);

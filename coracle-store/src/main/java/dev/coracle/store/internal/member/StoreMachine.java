@@ -113,7 +113,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         return cluster != 0 && state.clusterId() == cluster;
     }
 
-    private void check(Request request) {
+    void check(Request request) {
         if (request instanceof Request.Partial partial) {
             throw refusal(partial);
         }

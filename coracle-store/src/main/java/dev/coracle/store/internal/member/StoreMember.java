@@ -38,6 +38,11 @@ public final class StoreMember implements Cluster {
 
     /** @param raft a member that was started with this machine and {@link StoreMachine#configure} */
     public StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world) {
+        this(raft, machine, world, false);
+    }
+
+    /** @param hosted whether the members are replicas of hosts, and so share their heaps with other groups */
+    StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world, boolean hosted) {
         this.raft = raft;
         this.machine = machine;
         this.world = world;
@@ -45,12 +50,18 @@ public final class StoreMember implements Cluster {
         questions = new Questions(
                 machine.waiters(), machine.leases(), machine.feed().queues(), world.threads(), world.clock());
         heaps = new HeapKeeper(
-                raft, machine, world.threads().heap(), world.clock().nanoTime());
+                raft, machine, world.threads().heap(), hosted, world.clock().nanoTime());
         ownWrites = new OwnWrites(machine.gate());
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         ticker.repeat(this::tick, TICK_NANOS);
         var unused = raft.stopped().thenRun(this::stopWorkers);
+    }
+
+    /** The world of a member or a client, whose futures must not wait behind the application's callbacks. */
+    public static World reserved(World world) {
+        return new World(
+                world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
     }
 
     public StoreMachine machine() {

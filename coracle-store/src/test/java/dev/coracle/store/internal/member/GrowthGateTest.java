@@ -259,6 +259,13 @@ class GrowthGateTest {
     }
 
     @Test
+    void aHostsReplicaLeavesHalfOfTheHeapToOtherGroups() {
+        HeapBudget hosted = new HeapBudget(7L << 32 | 3, new Heap(1L << 30, true, 0), 0, false, true);
+        assertThat(hosted.limitBytes()).isEqualTo(152 << 20);
+        assertThat(hosted.describe()).startsWith("the heap of host 3 has 1024 MiB, of which half is left");
+    }
+
+    @Test
     void sessionsDoNotKeepAnEmptyStoreFull() {
         gate.setBudgets(List.of(new HeapBudget(2, new Heap(128 << 20, true, 0), 32 << 20, false)), true);
         run(write(Op.put("lock/1", "")));

@@ -15,7 +15,7 @@ class MemberHeapsTest {
     private static final Heap OTHER = new Heap(1 << 20, false, 0);
     private static final List<Member> MEMBERS = List.of(Member.voter(1, "a:1"), Member.voter(2, "b:1"));
 
-    private final MemberHeaps heaps = new MemberHeaps(1, OWN);
+    private final MemberHeaps heaps = new MemberHeaps(1, OWN, false);
 
     private void note(long round, String silence, Heap heap) {
         MemberReport report = new MemberReport(

@@ -1,0 +1,116 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.ClientSession;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
+import dev.coracle.RaftHost;
+import dev.coracle.store.StoreCapacity;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store's group as a process with a host reaches it. Commands and sessions use the host's client, so they outlive the host's
+ * replica. Questions stay in this process while that replica serves.
+ */
+public final class HostedCluster implements Cluster {
+    private static final StoreCapacity UNKNOWN = new StoreCapacity(false, 0, 0);
+
+    private final RaftHost host;
+    private final RaftClient<Request, Reply> client;
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+
+    /** @throws IllegalArgumentException if the host has not declared the store */
+    public HostedCluster(RaftHost host) {
+        this.host = host;
+        try {
+            client = host.client(StoreService.GROUP, StoreService.TYPE);
+        } catch (IllegalArgumentException undeclared) {
+            throw new IllegalArgumentException(
+                    "host: it does not run the store; call group(Store.GROUP, Store.TYPE) on the builder of each host",
+                    undeclared);
+        }
+    }
+
+    /** The member of this host's replica; empty unless that runs. */
+    public Optional<StoreMember> local() {
+        return host.service(StoreService.GROUP, StoreService.TYPE).map(service -> ((StoreService) service).member());
+    }
+
+    /** Completes when the store is closed. */
+    public CompletableFuture<?> closed() {
+        return closed;
+    }
+
+    private Optional<StoreMember> serving() {
+        return local().filter(member -> member.machine().isReady());
+    }
+
+    @Override
+    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
+        return client.propose(command, timeout);
+    }
+
+    @Override
+    public CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
+        return local().map(member -> member.pace(request, send)).orElseGet(send);
+    }
+
+    @Override
+    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+        return client.openSession();
+    }
+
+    @Override
+    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+        return serving()
+                .map(member -> member.ask(question, timeout).exceptionallyCompose(this::repeatIfStopped))
+                .orElseGet(() -> client.query(question, timeout));
+    }
+
+    /** Has the question asked again within its deadline, which then goes to another host. */
+    private CompletableFuture<Reply> repeatIfStopped(Throwable failure) {
+        boolean stopped = RaftException.of(failure).kind() == RaftException.Kind.STOPPED;
+        return CompletableFuture.failedFuture(stopped ? new CommandRefusedException(STARTING) : failure);
+    }
+
+    /** Watches and waiters ask again by themselves if the replica stops. */
+    @Override
+    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+        return serving().map(member -> member.poll(question, timeout)).orElseGet(() -> client.poll(question, timeout));
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return host.stopped().isDone();
+    }
+
+    @Override
+    public Optional<Raft<?, ?, ?>> member() {
+        return local().flatMap(StoreMember::member);
+    }
+
+    @Override
+    public @Nullable StoreStatus localStatus() {
+        return local().map(StoreMember::localStatus).orElse(null);
+    }
+
+    @Override
+    public Optional<StoreCapacity> capacity() {
+        return Optional.of(local().flatMap(StoreMember::capacity).orElse(UNKNOWN));
+    }
+
+    /** The host and its replica keep running. */
+    @Override
+    public void close() {
+        closed.complete(true);
+    }
+}

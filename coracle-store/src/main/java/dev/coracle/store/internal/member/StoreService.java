@@ -1,0 +1,52 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.ClusterKind;
+import dev.coracle.GroupService;
+import dev.coracle.GroupType;
+import dev.coracle.Raft;
+import dev.coracle.World;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
+import org.jspecify.annotations.Nullable;
+
+/** Gives one start of a host's replica its machine and its {@link StoreMember}. The member ends when the replica stops. */
+public final class StoreService implements GroupService<Request, Reply, StoreMachine> {
+    /** Clients find the group, and its type, under the name of its kind. */
+    public static final String GROUP = "store";
+
+    public static final GroupType<Request, Reply, StoreMachine> TYPE = GroupType.ofService(
+                    GROUP, StoreService::new, Wire.REQUESTS, Wire.REPLIES)
+            .kind(ClusterKind.STORE)
+            .maxEntryBytes(Wire.MAX_ENTRY_BYTES);
+
+    private final World world;
+    private final StoreMachine machine;
+    private volatile @Nullable StoreMember member;
+
+    private StoreService(World world) {
+        this.world = StoreMember.reserved(world);
+        machine = new StoreMachine(world.clock());
+    }
+
+    @Override
+    public StoreMachine machine() {
+        return machine;
+    }
+
+    @Override
+    public void check(Request request) {
+        machine.check(request);
+    }
+
+    @Override
+    public void start(Raft<Request, Reply, StoreMachine> replica) {
+        member = new StoreMember(replica, machine, world, true);
+    }
+
+    /** Null until the replica has started. */
+    @Nullable
+    StoreMember member() {
+        return member;
+    }
+}
