@@ -51,10 +51,12 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class RaftClusterExtension<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-    private static final int SIZE = 3;
+    static final int SIZE = 3;
+
+    static final Duration TICK_INTERVAL = Duration.ofMillis(40);
 
     /** Segments of the log are allocated in advance, and a test fills few. */
-    private static final int SEGMENT_BYTES = 1 << 20;
+    static final int SEGMENT_BYTES = 1 << 20;
 
     /** Enough for a request on a busy machine. */
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
@@ -180,7 +182,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /** A linearizable read is answered when its member has applied all that was acknowledged before. */
-    private static void awaitAcknowledged(Raft<?, ?, ?> member) {
+    static void awaitAcknowledged(Raft<?, ?, ?> member) {
         try {
             member.read(state -> true).join();
         } catch (CompletionException e) {
@@ -192,7 +194,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         S machine = machines.get();
         RaftBuilder<C, R, S> builder = Raft.builder(machine, commands, results)
                 .raftAddress("127.0.0.1:0")
-                .tickInterval(Duration.ofMillis(40))
+                .tickInterval(TICK_INTERVAL)
                 .requestTimeout(REQUEST_TIMEOUT);
         if (machine instanceof DiskStateMachine) {
             builder.dataDirectory(files.newName()).segmentBytes(SEGMENT_BYTES);
