@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  */
 record Program(Path jar) {
     /** Every contestant has the same heap: for all nodes together, or for each process. */
-    private static final List<String> SHARED_HEAP = List.of("-Xms1g", "-Xmx2g");
+    static final List<String> SHARED_HEAP = List.of("-Xms1g", "-Xmx2g");
 
     private static final List<String> OWN_HEAP = List.of("-Xms512m", "-Xmx1g");
 

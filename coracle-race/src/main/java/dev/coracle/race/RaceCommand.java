@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** The command {@code race}. */
 @Command(
         name = "race",
-        subcommands = StoreRaceCommand.class,
+        subcommands = {StoreRaceCommand.class, GroupsRaceCommand.class},
         description = {
             "Measures Coracle and other implementations of Raft under the same load on this machine.",
             "",
@@ -57,6 +57,8 @@ final class RaceCommand implements Callable<Integer> {
                 .registerConverter(Request.class, title -> Titles.parse(Request.class, title))
                 .registerConverter(
                         StoreRaceCommand.Part.class, title -> Titles.parse(StoreRaceCommand.Part.class, title))
+                .registerConverter(
+                        GroupsRaceCommand.Part.class, title -> Titles.parse(GroupsRaceCommand.Part.class, title))
                 .registerConverter(AeronIdle.class, title -> Titles.parse(AeronIdle.class, title));
     }
 

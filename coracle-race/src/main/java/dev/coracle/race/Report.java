@@ -68,4 +68,9 @@ final class Report {
     static String format(String format, Object... values) {
         return String.format(Locale.ROOT, format, values);
     }
+
+    /** The median, and in parentheses the least and the most, each in the format {@code figure}. */
+    static String text(String figure, Spread spread) {
+        return format(figure + " (" + figure + " to " + figure + ")", spread.median(), spread.least(), spread.most());
+    }
 }

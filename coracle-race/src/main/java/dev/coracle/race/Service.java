@@ -40,9 +40,14 @@ enum Service {
         }
         while (true) {
             questions.take();
-            System.gc();
-            Runtime runtime = Runtime.getRuntime();
-            Trial.answer(String.valueOf(runtime.totalMemory() - runtime.freeMemory()));
+            Trial.answer(String.valueOf(usedHeapBytes()));
         }
+    }
+
+    /** The bytes on this process's heap after a collection. */
+    static long usedHeapBytes() {
+        System.gc();
+        Runtime runtime = Runtime.getRuntime();
+        return runtime.totalMemory() - runtime.freeMemory();
     }
 }

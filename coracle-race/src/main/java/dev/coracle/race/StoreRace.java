@@ -1,6 +1,7 @@
 package dev.coracle.race;
 
 import static dev.coracle.race.Report.format;
+import static dev.coracle.race.Report.text;
 
 import dev.coracle.store.Store;
 import java.io.BufferedReader;
@@ -219,9 +220,5 @@ final class StoreRace {
             throw new TrialException(sample.failed() + " requests failed with " + load.text());
         }
         return sample;
-    }
-
-    private static String text(String figure, Spread spread) {
-        return format(figure + " (" + figure + " to " + figure + ")", spread.median(), spread.least(), spread.most());
     }
 }

@@ -4,13 +4,12 @@ import dev.coracle.benchmarks.Machine;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -47,56 +46,23 @@ final class StoreRaceCommand implements Callable<Integer> {
             description = "The server for the part etcd; default: etcd on the PATH.")
     private String etcd = "etcd";
 
-    @Option(
-            names = "--turns",
-            paramLabel = "NUMBER",
-            defaultValue = "3",
-            description = "How often everything is measured; default ${DEFAULT-VALUE}.")
-    private int turns;
-
-    @Option(
-            names = "--seconds",
-            paramLabel = "SECONDS",
-            defaultValue = "3",
-            description = "How long a turn takes; default ${DEFAULT-VALUE}.")
-    private int seconds;
-
-    @Option(
-            names = "--warm-seconds",
-            paramLabel = "SECONDS",
-            defaultValue = "60",
-            description = "How long each cluster gets requests before it is measured; default ${DEFAULT-VALUE}.")
-    private int warmSeconds;
-
-    @Option(names = "--dir", paramLabel = "DIR", description = RaceOptions.DIRECTORY)
-    private @Nullable Path directory;
-
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Picocli looks at the option itself.
-    private boolean help;
+    @Mixin
+    private TurnOptions options;
 
     /** Picocli sets the options. */
     StoreRaceCommand() {}
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        if (turns < 1 || seconds < 1 || warmSeconds < 1) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--turns, --seconds and --warm-seconds must be at least 1");
-        }
-        Path parent = RaceOptions.directory(spec, directory);
+        Path parent = options.check(spec);
         Machine machine = Machine.here(parent);
         PrintWriter out = spec.commandLine().getOut();
         out.printf(
-                "%d durable servers with %s in processes of their own, their clients in one more, over loopback.%n"
-                        + "%d s to warm up; the median of %d turns of %d s, with the least and the most.%n",
-                Node.COUNT, Servers.HEAP, warmSeconds, turns, seconds);
+                "%d durable servers with %s in processes of their own, their clients in one more, over loopback.%n%s%n",
+                Node.COUNT, Servers.HEAP, options.text());
         Report.printMachine(machine, out);
         try (Trials trials = new Trials(parent)) {
-            StoreRace race = new StoreRace(trials, Duration.ofSeconds(warmSeconds), Duration.ofSeconds(seconds), turns);
+            StoreRace race = new StoreRace(trials, options.warmUp(), options.turn(), options.turns());
             for (Part part : parts) {
                 MarkdownTable table = switch (part) {
                     case PUTS -> race.puts();

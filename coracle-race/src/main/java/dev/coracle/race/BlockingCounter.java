@@ -1,0 +1,60 @@
+package dev.coracle.race;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.Proposer;
+import dev.coracle.StateMachine;
+import dev.coracle.benchmarks.Counter;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The state machine of {@code race groups}. It counts commands, and an empty command blocks it. */
+@SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+final class BlockingCounter implements StateMachine<byte[], @Nullable Void> {
+    static final GroupType<byte[], @Nullable Void, BlockingCounter> TYPE =
+            GroupType.of("counter", name -> new BlockingCounter(), Codec.bytes(), Codec.nothing());
+
+    /** The name of the set of shards. */
+    static final String SHARDS = "counters";
+
+    static final int COMMAND_BYTES = 128;
+    static final Duration BLOCKING_TIME = Duration.ofSeconds(10);
+
+    private final Counter counter = new Counter();
+
+    /** Gives a source of commands, each of which goes to one of the groups at random. */
+    static Supplier<CompletableFuture<?>> commandsTo(List<? extends Proposer<byte[], ?>> groups) {
+        byte[] command = new byte[COMMAND_BYTES];
+        new Random(1).nextBytes(command);
+        return () -> groups.get(ThreadLocalRandom.current().nextInt(groups.size())).propose(command);
+    }
+
+    @Override
+    public @Nullable Void apply(byte[] command) {
+        if (command.length == 0) {
+            try {
+                Thread.sleep(BLOCKING_TIME.toMillis());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        return counter.apply(command);
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        return counter.snapshot();
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        counter.restore(in);
+    }
+}

@@ -1,0 +1,203 @@
+package dev.coracle.race;
+
+import static dev.coracle.race.BlockingCounter.commandsTo;
+import static dev.coracle.race.Report.format;
+import static dev.coracle.race.Report.text;
+
+import dev.coracle.HostClient;
+import dev.coracle.Proposer;
+import dev.coracle.race.HostProcess.Verb;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+
+/** The measurements of hosts. Each starts hosts of its own, and gives a table. */
+final class GroupsRace {
+    private static final int IN_FLIGHT = 1_024;
+    private static final int MOST_GROUPS = 256;
+    private static final int USUAL_GROUPS = 100;
+    private static final int BLOCKED_GROUPS = 8;
+    private static final Load STEADY = Load.random(1_000);
+    private static final Duration SETTLING_TIME = Duration.ofSeconds(10);
+
+    private final Trials trials;
+    private final Duration warmUp;
+    private final Duration turn;
+    private final int turns;
+
+    GroupsRace(Trials trials, Duration warmUp, Duration turn, int turns) {
+        this.trials = trials;
+        this.warmUp = warmUp;
+        this.turn = turn;
+        this.turns = turns;
+    }
+
+    MarkdownTable rate() throws IOException, InterruptedException, TrialException {
+        MarkdownTable table = new MarkdownTable(
+                List.of(format("%,d in flight, at the leaders, in one process", IN_FLIGHT)),
+                List.of("commands a second", "p99 in ms", "syncs a command", "elections"));
+        for (int groups : List.of(30, USUAL_GROUPS)) {
+            try (Hosts hosts = Hosts.together(trials, groups)) {
+                hosts.propose(IN_FLIGHT, warmUp);
+                long terms = hosts.most(Verb.TERMS);
+                long syncs = hosts.most(Verb.SYNCS);
+                long commands = 0;
+                double[] rates = new double[turns];
+                double[] p99s = new double[turns];
+                for (int i = 0; i < turns; i++) {
+                    Sample sample = requireNoFailure(hosts.propose(IN_FLIGHT, turn));
+                    rates[i] = sample.perSecond();
+                    p99s[i] = sample.p99Millis();
+                    commands += sample.answered();
+                }
+                table.add(
+                        List.of(groups + " groups"),
+                        List.of(
+                                text("%,.0f", Spread.of(rates)),
+                                text("%.1f", Spread.of(p99s)),
+                                format("%.3f", (double) (hosts.most(Verb.SYNCS) - syncs) / commands),
+                                String.valueOf(hosts.most(Verb.TERMS) - terms)));
+            }
+        }
+        return table;
+    }
+
+    /** Both clusters run all the time, and take turns, so that a slow minute of the machine hits both. */
+    MarkdownTable single() throws IOException, InterruptedException, TrialException {
+        Load load = Load.inFlight(IN_FLIGHT);
+        Plan plan = Plan.atLeader(load, BlockingCounter.COMMAND_BYTES);
+        try (Hosts hosts = Hosts.together(trials, 1);
+                Cluster members = new Cluster(trials, plan, Contestant.CORACLE, 0)) {
+            members.start();
+            hosts.propose(IN_FLIGHT, warmUp);
+            members.call(Callers.LEADER, Request.WRITE, load, warmUp);
+            double[] hosted = new double[turns];
+            double[] single = new double[turns];
+            double[] ratios = new double[turns];
+            for (int i = 0; i < turns; i++) {
+                hosted[i] = requireNoFailure(hosts.propose(IN_FLIGHT, turn)).perSecond();
+                single[i] = requireNoFailure(members.call(Callers.LEADER, Request.WRITE, load, turn))
+                        .perSecond();
+                ratios[i] = hosted[i] / single[i];
+            }
+            MarkdownTable table =
+                    new MarkdownTable(List.of(load.text() + ", at the leader"), List.of("commands a second"));
+            table.add(List.of("one hosted group"), List.of(text("%,.0f", Spread.of(hosted))));
+            table.add(List.of("a single Raft"), List.of(text("%,.0f", Spread.of(single))));
+            table.add(List.of("ratio"), List.of(text("%.2f", Spread.of(ratios))));
+            return table;
+        }
+    }
+
+    MarkdownTable size() throws IOException, InterruptedException, TrialException {
+        MarkdownTable table = new MarkdownTable(
+                List.of(format("%d groups, each host in a process with %s", MOST_GROUPS, Hosts.SMALL_HEAP)),
+                List.of("measured"));
+        try (Hosts hosts = Hosts.apart(trials, MOST_GROUPS)) {
+            try (HostClient client = open(hosts)) {
+                new Meter(commandsTo(shards(client))).measure(STEADY, warmUp.toMillis());
+            }
+            table.add(List.of("Java threads of a host"), List.of(String.valueOf(hosts.most(Verb.THREADS))));
+            table.add(List.of("its file descriptors"), List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
+            table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
+            table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
+
+            double[] failovers = new double[turns];
+            double[] starts = new double[turns];
+            for (int i = 0; i < turns; i++) {
+                int victim = i % Node.COUNT;
+                long killedNanos = System.nanoTime();
+                hosts.kill(victim);
+                hosts.awaitLeaders((victim + 1) % Node.COUNT, victim + 1);
+                failovers[i] = secondsSince(killedNanos);
+                long startNanos = System.nanoTime();
+                hosts.restart(victim);
+                hosts.awaitLeaders(victim, 0);
+                starts[i] = secondsSince(startNanos);
+                // The host takes its share of the leaderships back.
+                Thread.sleep(SETTLING_TIME.toMillis());
+            }
+            table.add(
+                    List.of("s from kill -9 until every group has a leader"),
+                    List.of(text("%.2f", Spread.of(failovers))));
+            table.add(
+                    List.of("s from a restart until the host knows every leader"),
+                    List.of(text("%.2f", Spread.of(starts))));
+            return table;
+        }
+    }
+
+    private Spread idlePercent(Hosts hosts) throws InterruptedException {
+        Thread.sleep(SETTLING_TIME.toMillis());
+        double[] percents = new double[turns];
+        for (int i = 0; i < turns; i++) {
+            long usedNanos = hosts.processorNanos();
+            Thread.sleep(turn.toMillis());
+            percents[i] = 100.0 * (hosts.processorNanos() - usedNanos) / turn.toNanos();
+        }
+        return Spread.of(percents);
+    }
+
+    /** The blocked groups get their share of the commands all the while, from the same client. */
+    MarkdownTable blocked() throws IOException, InterruptedException, TrialException {
+        try (Hosts hosts = Hosts.apart(trials, USUAL_GROUPS);
+                HostClient client = open(hosts)) {
+            List<? extends Proposer<byte[], ?>> all = shards(client);
+            List<? extends Proposer<byte[], ?>> blocked = all.subList(0, BLOCKED_GROUPS);
+            Supplier<CompletableFuture<?>> toBlocked = commandsTo(blocked);
+            Supplier<CompletableFuture<?>> toOthers = commandsTo(all.subList(BLOCKED_GROUPS, all.size()));
+            Meter meter = new Meter(() -> {
+                if (ThreadLocalRandom.current().nextInt(USUAL_GROUPS) < BLOCKED_GROUPS) {
+                    CompletableFuture<?> unused = toBlocked.get();
+                }
+                return toOthers.get();
+            });
+            meter.measure(STEADY, warmUp.toMillis());
+            long millis = BlockingCounter.BLOCKING_TIME.toMillis();
+            double[] usual = new double[turns];
+            double[] meanwhile = new double[turns];
+            for (int i = 0; i < turns; i++) {
+                usual[i] = requireNoFailure(meter.measure(STEADY, millis)).p99Millis();
+                CompletableFuture<?>[] blocking = blocked.stream()
+                        .map(group -> group.propose(new byte[0], BlockingCounter.BLOCKING_TIME.multipliedBy(3)))
+                        .toArray(CompletableFuture<?>[]::new);
+                meanwhile[i] = requireNoFailure(meter.measure(STEADY, millis)).p99Millis();
+                // Their outcome may be unknown: a leader whose machine hangs gives up its leadership.
+                CompletableFuture.allOf(blocking).handle((done, failure) -> true).join();
+            }
+            MarkdownTable table = new MarkdownTable(
+                    List.of(format("%s from one client, to %d groups", STEADY.text(), USUAL_GROUPS - BLOCKED_GROUPS)),
+                    List.of("p99 in ms"));
+            table.add(List.of("no state machine blocks"), List.of(text("%.1f", Spread.of(usual))));
+            table.add(
+                    List.of(format("those of %d other groups block for %d s", BLOCKED_GROUPS, millis / 1_000)),
+                    List.of(text("%.1f", Spread.of(meanwhile))));
+            return table;
+        }
+    }
+
+    private static HostClient open(Hosts hosts) throws InterruptedException, TrialException {
+        for (int process = 0; process < Node.COUNT; process++) {
+            hosts.awaitLeaders(process, 0);
+        }
+        return HostClient.builder().addresses(hosts.addresses()).open();
+    }
+
+    private static List<? extends Proposer<byte[], ?>> shards(HostClient client) {
+        return client.shards(BlockingCounter.SHARDS, BlockingCounter.TYPE).all();
+    }
+
+    private static Sample requireNoFailure(Sample sample) throws TrialException {
+        if (sample.failed() > 0) {
+            throw new TrialException(sample.failed() + " commands failed");
+        }
+        return sample;
+    }
+
+    private static double secondsSince(long nanos) {
+        return (System.nanoTime() - nanos) / 1e9;
+    }
+}

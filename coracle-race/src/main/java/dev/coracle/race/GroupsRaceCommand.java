@@ -1,0 +1,71 @@
+package dev.coracle.race;
+
+import dev.coracle.benchmarks.Machine;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The command {@code race groups}. */
+@Command(name = "groups", description = "Measures three durable hosts of many groups.")
+final class GroupsRaceCommand implements Callable<Integer> {
+    /** What can be measured. */
+    enum Part {
+        RATE,
+        SINGLE,
+        SIZE,
+        BLOCKED
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(
+            paramLabel = "PART",
+            description = "rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
+                    + " host of 256 groups needs, and how long its failover and its start take. blocked: the latency"
+                    + " of the other groups while eight state machines block. Default: all.")
+    private List<Part> parts = List.of(Part.values());
+
+    @Mixin
+    private TurnOptions options;
+
+    /** Picocli sets the options. */
+    GroupsRaceCommand() {}
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Path parent = options.check(spec);
+        Machine machine = Machine.here(parent);
+        PrintWriter out = spec.commandLine().getOut();
+        out.printf(
+                "%d durable hosts over loopback, with commands of %d bytes.%n%s%n",
+                Node.COUNT, BlockingCounter.COMMAND_BYTES, options.text());
+        Report.printMachine(machine, out);
+        try (Trials trials = new Trials(parent)) {
+            GroupsRace race = new GroupsRace(trials, options.warmUp(), options.turn(), options.turns());
+            for (Part part : parts) {
+                MarkdownTable table = switch (part) {
+                    case RATE -> race.rate();
+                    case SINGLE -> race.single();
+                    case SIZE -> race.size();
+                    case BLOCKED -> race.blocked();
+                };
+                table.print(out);
+                out.println();
+            }
+        } catch (TrialException e) {
+            spec.commandLine().getErr().println("coracle race groups: " + e.getMessage());
+            return CommandLine.ExitCode.SOFTWARE;
+        }
+        Report.warnOfMemory(machine, out);
+        return CommandLine.ExitCode.OK;
+    }
+}

@@ -1,0 +1,111 @@
+package dev.coracle.race;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The processes of one cluster of hosts, which the race asks, kills and starts again. */
+final class Hosts implements AutoCloseable {
+    static final String SMALL_HEAP = "-Xmx256m";
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int POLL_MILLIS = 100;
+
+    private final Trials trials;
+    private final Site site;
+    private final List<List<String>> commands = new ArrayList<>();
+    private final List<TrialProcess> processes = new ArrayList<>();
+
+    private Hosts(Trials trials) throws IOException, TrialException {
+        this.trials = trials;
+        site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
+    }
+
+    /** Starts all hosts in one process, with the heap that the nodes of any contestant share. */
+    static Hosts together(Trials trials, int groups) throws IOException, TrialException {
+        Hosts hosts = new Hosts(trials);
+        hosts.start(Program.SHARED_HEAP, "0,1,2", groups);
+        return hosts;
+    }
+
+    /** Starts a process with a small heap for each host. */
+    static Hosts apart(Trials trials, int groups) throws IOException, TrialException {
+        Hosts hosts = new Hosts(trials);
+        for (int number = 0; number < Node.COUNT; number++) {
+            hosts.start(List.of(SMALL_HEAP, "-XX:+ExitOnOutOfMemoryError"), String.valueOf(number), groups);
+        }
+        return hosts;
+    }
+
+    private void start(List<String> jvmOptions, String numbers, int groups) throws IOException, TrialException {
+        List<String> command = Program.of(Contestant.CORACLE)
+                .command(jvmOptions, HostProcess.class, List.of(numbers, String.valueOf(groups)), site);
+        commands.add(command);
+        processes.add(trials.start(command));
+    }
+
+    List<String> addresses() {
+        return site.addresses();
+    }
+
+    /** Waits until a process knows a leader of every group, other than the host {@code deadId}. */
+    void awaitLeaders(int process, long deadId) throws InterruptedException, TrialException {
+        ask(processes.get(process), HostProcess.Verb.AWAIT_LEADERS + " " + deadId, Duration.ZERO);
+    }
+
+    /** Lets the first process send commands to the leaders. It must have all hosts. */
+    Sample propose(int inFlight, Duration time) throws InterruptedException, TrialException {
+        return Sample.parse(
+                ask(processes.get(0), HostProcess.Verb.PROPOSE + " " + inFlight + " " + time.toMillis(), time));
+    }
+
+    /** The greatest of the processes' answers. */
+    long most(HostProcess.Verb figure) throws InterruptedException, TrialException {
+        long most = 0;
+        for (TrialProcess process : processes) {
+            most = Math.max(most, Long.parseLong(ask(process, figure.name(), Duration.ZERO)));
+        }
+        return most;
+    }
+
+    /** Sends an order whose work takes {@code time}, and waits for its answer. */
+    private static String ask(TrialProcess process, String order, Duration time) throws InterruptedException, TrialException {
+        process.tell(order);
+        long deadlineNanos = System.nanoTime() + time.plus(PATIENCE).toNanos();
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String answer = process.poll(POLL_MILLIS);
+            if (answer != null) {
+                return answer;
+            }
+            if (!process.process().isAlive()) {
+                throw new TrialException("a process " + process.failure());
+            }
+        }
+        throw new TrialException("a process did not answer in " + PATIENCE.toSeconds() + " s");
+    }
+
+    /** Sends SIGKILL, and returns at once. */
+    void kill(int process) {
+        processes.get(process).process().destroyForcibly();
+    }
+
+    /** Starts a killed process again, with its files. */
+    void restart(int process) throws IOException, InterruptedException, TrialException {
+        processes.get(process).process().waitFor();
+        processes.set(process, trials.start(commands.get(process)));
+    }
+
+    /** The processor time that the processes have used. */
+    long processorNanos() {
+        return processes.stream()
+                .flatMap(host -> host.process().info().totalCpuDuration().stream())
+                .mapToLong(Duration::toNanos)
+                .sum();
+    }
+
+    @Override
+    public void close() {
+        trials.discard(processes.stream().map(TrialProcess::process).toList(), site);
+    }
+}
