@@ -3,6 +3,7 @@ package dev.coracle.examples.demo;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.shards.ShardsDemo;
 import dev.coracle.node.FileDisk;
 import dev.coracle.server.Signals;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "demo",
+        subcommands = ShardsDemo.class,
         header = "Starts three memstores, kills the one that leads, and checks that nothing is lost.",
         description = {
             "",

@@ -1,0 +1,157 @@
+package dev.coracle.examples.shards;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.HostClient;
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.Shards;
+import dev.coracle.examples.Folders;
+import dev.coracle.examples.shards.MapShard.Get;
+import dev.coracle.examples.shards.MapShard.Put;
+import dev.coracle.examples.shards.MapShard.Request;
+import dev.coracle.server.Signals;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The command {@code demo shards}: writes to the map from a client, kills a host meanwhile, and reads everything back. */
+@Command(
+        name = "shards",
+        description = "Starts three hosts of a map with 16 shards, kills one, and checks that nothing is lost.")
+public final class ShardsDemo implements Callable<Integer> {
+    private static final int KEYS = 2_000;
+    private static final int INTERRUPTED = 130;
+    private static final int POLL_MILLIS = 100;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help message and exit.")
+    @SuppressWarnings("unused") // The parser ends when it is set.
+    private boolean help;
+
+    @Spec
+    private CommandSpec spec;
+
+    /** Created by the command line's parser. */
+    public ShardsDemo() {}
+
+    @Override
+    public Integer call() throws IOException {
+        Signals.onStop(Thread.currentThread()::interrupt);
+        Path folder = Files.createTempDirectory("coracle-shards-");
+        int status = CommandLine.ExitCode.SOFTWARE;
+        try (HostProcesses hosts = new HostProcesses(folder);
+                HostClient client = HostClient.builder()
+                        .addresses(hosts.addresses())
+                        .requestTimeout(TIMEOUT)
+                        .open()) {
+            if (run(hosts, client)) {
+                status = CommandLine.ExitCode.OK;
+            }
+        } catch (InterruptedException e) {
+            status = INTERRUPTED;
+        } catch (IOException | ExecutionException | RaftException e) {
+            spec.commandLine().getErr().println("demo shards: " + e.getMessage());
+        }
+        if (status == CommandLine.ExitCode.SOFTWARE) {
+            print("Data and logs are kept in %s", folder);
+        } else {
+            Folders.delete(folder);
+        }
+        return status;
+    }
+
+    private boolean run(HostProcesses hosts, HostClient client)
+            throws IOException, InterruptedException, ExecutionException {
+        print("Starting three hosts with %d shards", MapHost.SHARDS);
+        for (String address : hosts.addresses()) {
+            hosts.start(address);
+        }
+        awaitLeaders(client, 3);
+        Shards<Request, String> map = client.shards(MapHost.MAP, MapShard.TYPE);
+        Member victim = client.members().get().get(0);
+
+        print("Writing %,d keys, and killing host %d (SIGKILL) in the middle", KEYS, victim.id());
+        putAll(map, 0, KEYS / 2).get();
+        CompletableFuture<?> secondHalf = putAll(map, KEYS / 2, KEYS);
+        hosts.kill(victim.address());
+        secondHalf.get();
+        awaitLeaders(client, 2);
+
+        print("Starting host %d again", victim.id());
+        hosts.start(victim.address());
+        awaitLeaders(client, 3);
+
+        List<CompletableFuture<Boolean>> reads = IntStream.range(0, KEYS)
+                .mapToObj(i -> map.of(key(i)).query(new Get(key(i))).thenApply(value(i)::equals))
+                .toList();
+        int found = 0;
+        for (CompletableFuture<Boolean> read : reads) {
+            found += read.get() ? 1 : 0;
+        }
+        print("%,d of %,d acknowledged writes read back: %s", found, KEYS, found == KEYS ? "ok" : "FAILED");
+        return found == KEYS;
+    }
+
+    private static CompletableFuture<?> putAll(Shards<Request, String> map, int from, int to) {
+        return CompletableFuture.allOf(IntStream.range(from, to)
+                .mapToObj(i -> put(map, new Put(key(i), value(i))))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** The kill may leave the outcome unknown. Each key has one writer and one value here, so a second Put does no harm. */
+    private static CompletableFuture<String> put(Shards<Request, String> map, Put put) {
+        return map.of(put.key()).propose(put).exceptionallyCompose(failure -> map.of(put.key()).propose(put));
+    }
+
+    /** Waits until the shards' leaders are spread evenly over so many hosts, and prints them. */
+    private void awaitLeaders(HostClient client, int hosts) throws IOException, InterruptedException {
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+        while (System.nanoTime() - deadlineNanos < 0) {
+            Map<Long, Long> led = client.status()
+                    .thenApply(status -> status.groups())
+                    // The hosts may not listen yet.
+                    .exceptionally(failure -> List.of())
+                    .join()
+                    .stream()
+                    .collect(Collectors.groupingBy(GroupStatus::leader, TreeMap::new, Collectors.counting()));
+            if (led.size() == hosts
+                    && !led.containsKey(0L)
+                    && led.values().stream().allMatch(count -> count >= MapHost.SHARDS / 3)) {
+                led.forEach((host, count) -> print("  host %d leads %d shards", host, count));
+                return;
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+        throw new IOException(hosts + " hosts did not share the leaderships within " + TIMEOUT.toSeconds() + " s");
+    }
+
+    private static String key(int number) {
+        return "key-" + number;
+    }
+
+    private static String value(int number) {
+        return "value-" + number;
+    }
+
+    private void print(String format, Object... values) {
+        spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
+    }
+}
