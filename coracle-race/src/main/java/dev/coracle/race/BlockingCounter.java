@@ -33,7 +33,8 @@ final class BlockingCounter implements StateMachine<byte[], @Nullable Void> {
     static Supplier<CompletableFuture<?>> commandsTo(List<? extends Proposer<byte[], ?>> groups) {
         byte[] command = new byte[COMMAND_BYTES];
         new Random(1).nextBytes(command);
-        return () -> groups.get(ThreadLocalRandom.current().nextInt(groups.size())).propose(command);
+        return () ->
+                groups.get(ThreadLocalRandom.current().nextInt(groups.size())).propose(command);
     }
 
     @Override

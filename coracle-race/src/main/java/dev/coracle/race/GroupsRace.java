@@ -166,7 +166,9 @@ final class GroupsRace {
                         .toArray(CompletableFuture<?>[]::new);
                 meanwhile[i] = requireNoFailure(meter.measure(STEADY, millis)).p99Millis();
                 // Their outcome may be unknown: a leader whose machine hangs gives up its leadership.
-                CompletableFuture.allOf(blocking).handle((done, failure) -> true).join();
+                CompletableFuture.allOf(blocking)
+                        .handle((done, failure) -> true)
+                        .join();
             }
             MarkdownTable table = new MarkdownTable(
                     List.of(format("%s from one client, to %d groups", STEADY.text(), USUAL_GROUPS - BLOCKED_GROUPS)),

@@ -46,8 +46,20 @@ record Plan(
 
     /** One turn of Coracle in one process, with commands at the leader. */
     static Plan atLeader(Load load, int size) {
-        return new Plan(List.of(Contestant.CORACLE), List.of(Callers.LEADER), List.of(Request.WRITE), List.of(load), size, 1, 0,
-                List.of(), 1, 1, Mode.ONE_BY_ONE, false, AeronIdle.YIELD);
+        return new Plan(
+                List.of(Contestant.CORACLE),
+                List.of(Callers.LEADER),
+                List.of(Request.WRITE),
+                List.of(load),
+                size,
+                1,
+                0,
+                List.of(),
+                1,
+                1,
+                Mode.ONE_BY_ONE,
+                false,
+                AeronIdle.YIELD);
     }
 
     /** The timeouts that the nodes need for this mode. */

@@ -67,6 +67,7 @@ final class TurnOptions {
     /** The method in a sentence. */
     String text() {
         return Report.format(
-                "%d s to warm up; the median of %d turns of %d s, with the least and the most.", warmSeconds, turns, seconds);
+                "%d s to warm up; the median of %d turns of %d s, with the least and the most.",
+                warmSeconds, turns, seconds);
     }
 }

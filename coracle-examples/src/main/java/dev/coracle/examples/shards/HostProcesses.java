@@ -52,7 +52,10 @@ final class HostProcesses implements AutoCloseable {
 
     /** Sends SIGKILL, and waits for the end. */
     void kill(String address) {
-        Objects.requireNonNull(processes.get(address)).destroyForcibly().onExit().join();
+        Objects.requireNonNull(processes.get(address))
+                .destroyForcibly()
+                .onExit()
+                .join();
     }
 
     @Override

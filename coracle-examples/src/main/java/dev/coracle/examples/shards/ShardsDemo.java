@@ -118,14 +118,17 @@ public final class ShardsDemo implements Callable<Integer> {
 
     /** The kill may leave the outcome unknown. Each key has one writer and one value here, so a second Put does no harm. */
     private static CompletableFuture<String> put(Shards<Request, String> map, Put put) {
-        return map.of(put.key()).propose(put).exceptionallyCompose(failure -> map.of(put.key()).propose(put));
+        return map.of(put.key())
+                .propose(put)
+                .exceptionallyCompose(failure -> map.of(put.key()).propose(put));
     }
 
     /** Waits until the shards' leaders are spread evenly over so many hosts, and prints them. */
     private void awaitLeaders(HostClient client, int hosts) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadlineNanos < 0) {
-            Map<Long, Long> led = client.status()
+            Map<Long, Long> led = client
+                    .status()
                     .thenApply(status -> status.groups())
                     // The hosts may not listen yet.
                     .exceptionally(failure -> List.of())
