@@ -14,7 +14,7 @@ import java.util.List;
  * modules may use none of them, unless they are friends.
  *
  * @param api the module's exported package; the internal ones are below its subpackage {@code internal}
- * @param friends the packages of the modules to which the internal ones are exported
+ * @param friends the other packages that may use the internal ones, such as those of modules to which they are exported
  */
 record PackageOrder(String api, List<String> entryPoints, List<String> packages, List<String> friends) {
     PackageOrder(String api, List<String> entryPoints, List<String> packages) {
@@ -38,7 +38,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "snapshot",
                         "propose",
                         "loop",
-                        "pool"));
+                        "pool"),
+                List.of(root + ".node.host"));
     }
 
     static PackageOrder ofFramework(String root) {
