@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -69,8 +70,18 @@ final class Codecs {
         return beans.getBeanProvider(ResolvableType.forClassWithGenerics(CommandVersions.class, types.getGeneric(0)));
     }
 
+    /** That bean for a member's state machine; null if there is none. */
+    @Nullable
+    CommandVersions<Object> versionsOfMember(RaftProperties properties) {
+        CommandVersions<Object> versions = versions().getIfAvailable();
+        if (versions == null && properties.client() == null) {
+            refuseOtherVersions();
+        }
+        return versions;
+    }
+
     /** A bean for another type would be ignored, and the commands that it is meant to hold back would stop older members. */
-    void refuseOtherVersions() {
+    private void refuseOtherVersions() {
         String[] names = beans.getBeanNamesForType(CommandVersions.class);
         if (names.length > 0) {
             throw new IllegalArgumentException("the bean " + names[0] + " does not match the commands of " + owner

@@ -1,15 +1,21 @@
 package dev.coracle.spring;
 
+import dev.coracle.GroupStatus;
 import dev.coracle.Raft;
+import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import dev.coracle.StopReason;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
- * The health of a member, as it knows it without asking anybody.
+ * The health of a member or a host, as it knows it without asking anybody.
  *
  * @param isUp whether the member is {@linkplain RaftStatus#isReady ready}
  * @param details what an operator should know
@@ -18,15 +24,38 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
     /** A member that takes longer to give its status hangs. */
     private static final long PATIENCE_MILLIS = 1_000;
 
+    private static final int MAX_WARNINGS = 10;
+
     static MemberHealth of(Raft<?, ?, ?> raft) {
-        String id = Long.toUnsignedString(raft.id());
-        if (raft.stopped().isDone()) {
-            StopReason why = raft.stopped().join();
+        return of(Long.toUnsignedString(raft.id()), raft.stopped(), raft::statusAsync);
+    }
+
+    /** A host is up whatever its replicas do. Those that have stopped are warnings. */
+    static MemberHealth of(RaftHost host) {
+        MemberHealth health = of(Long.toUnsignedString(host.id()), host.stopped(), host::memberStatus);
+        List<String> warnings = host.status().groups().stream()
+                .filter(group -> group.state() == GroupStatus.State.STOPPED)
+                .limit(MAX_WARNINGS)
+                .map(group -> "the replica of " + group.name() + " has stopped: "
+                        + group.problem().orElse("no reason is known"))
+                .toList();
+        if (warnings.isEmpty() || host.stopped().isDone()) {
+            return health;
+        }
+        Map<String, Object> details = new HashMap<>(health.details());
+        details.put("warnings", warnings);
+        return new MemberHealth(health.isUp(), details);
+    }
+
+    private static MemberHealth of(
+            String id, CompletableFuture<StopReason> stopped, Supplier<CompletableFuture<RaftStatus>> statusAsync) {
+        if (stopped.isDone()) {
+            StopReason why = stopped.join();
             return new MemberHealth(false, Map.of("id", id, "stopped", why.text()));
         }
         RaftStatus status;
         try {
-            status = raft.statusAsync().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+            status = statusAsync.get().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             return down(id, "none", "it does not take part yet, or hangs");
         } catch (InterruptedException e) {

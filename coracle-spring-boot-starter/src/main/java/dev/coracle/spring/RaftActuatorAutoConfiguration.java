@@ -30,11 +30,13 @@ import org.springframework.http.ResponseEntity;
 @ConditionalOnSingleCandidate(Raft.class)
 class RaftActuatorAutoConfiguration {
     @Bean
+    @ConditionalOnMissingBean
     static ReadinessGroup coracleReadinessGroup() {
         return new ReadinessGroup();
     }
 
     @Bean
+    @ConditionalOnMissingBean(name = "coracleLiveness")
     LivenessReporter coracleLiveness(
             Raft<?, ?, ?> raft,
             ApplicationEventPublisher events,

@@ -66,12 +66,8 @@ public class RaftAutoConfiguration {
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
             properties.applyTo(builder, Group.APPLICATION);
             Tls.secure(builder, Group.APPLICATION, properties, bundles::getObject);
-            CommandVersions<Object> versions = codecs.versions().getIfAvailable();
-            if (versions != null) {
-                builder.commandVersion(versions::neededBy);
-            } else if (properties.client() == null) {
-                codecs.refuseOtherVersions();
-            }
+            RaftProperties.set(
+                    codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));
             observer.ifUnique(builder::storageObserver);
             listeners.forMember().forEach(builder::listener);
             customizers

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -161,7 +162,8 @@ record RaftProperties(
         } else {
             set(dataDirectory, builder::dataDirectory);
         }
-        applyMode(builder, group);
+        applyMode(
+                new Modes(builder::id, builder::founders, builder::join, builder::bootstrap, builder::members), group);
         set(replaces, builder::replaces);
         set(ignoreCluster, builder::ignoreCluster);
         set(applicationVersion, builder::applicationVersion);
@@ -210,7 +212,7 @@ record RaftProperties(
         }
     }
 
-    private static ClusterKind kind(String name, Group group) {
+    static ClusterKind kind(String name, Group group) {
         try {
             return ClusterKind.application(name);
         } catch (IllegalArgumentException e) {
@@ -218,7 +220,15 @@ record RaftProperties(
         }
     }
 
-    private void applyMode(RaftBuilder<?, ?, ?> builder, Group group) {
+    /** The methods of a member's or a host's builder that say how an empty directory begins. */
+    record Modes(
+            LongConsumer id,
+            Consumer<String[]> founders,
+            Consumer<String[]> join,
+            Consumer<String[]> bootstrap,
+            Consumer<List<Member>> members) {}
+
+    void applyMode(Modes builder, Group group) {
         if (bootstrap != null && (members != null || join != null)) {
             throw new IllegalArgumentException(
                     group.nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + group.nameOf("members")
@@ -233,19 +243,20 @@ record RaftProperties(
         boolean isTestOnAnyPort =
                 inMemory && dataDirectory != null && raftAddress != null && raftAddress.endsWith(":0");
         if (members == null) {
-            set(id, builder::id);
+            set(id, builder.id()::accept);
             if (!isTestOnAnyPort) {
-                set(founders, addresses -> builder.founders(addresses.toArray(String[]::new)));
+                set(founders, addresses -> builder.founders().accept(addresses.toArray(String[]::new)));
             }
-            set(join, addresses -> builder.join(addresses.toArray(String[]::new)));
-            set(bootstrap, addresses -> builder.bootstrap(addresses.toArray(String[]::new)));
+            set(join, addresses -> builder.join().accept(addresses.toArray(String[]::new)));
+            set(bootstrap, addresses -> builder.bootstrap().accept(addresses.toArray(String[]::new)));
         } else if (join != null && !join.isEmpty()) {
-            builder.join(join.toArray(String[]::new));
+            builder.join().accept(join.toArray(String[]::new));
         } else if (!isTestOnAnyPort) {
-            set(id, builder::id);
-            builder.members(members.entrySet().stream()
-                    .map(member -> Member.voter(member.getKey(), member.getValue()))
-                    .toList());
+            set(id, builder.id()::accept);
+            builder.members()
+                    .accept(members.entrySet().stream()
+                            .map(member -> Member.voter(member.getKey(), member.getValue()))
+                            .toList());
         }
     }
 
@@ -255,7 +266,7 @@ record RaftProperties(
         }
     }
 
-    private static int toInt(String property, DataSize size) {
+    static int toInt(String property, DataSize size) {
         if (size.toBytes() != (int) size.toBytes()) {
             throw new IllegalArgumentException(property + ": " + size + " must be less than 2GB");
         }

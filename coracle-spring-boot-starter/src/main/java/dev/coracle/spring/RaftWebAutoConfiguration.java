@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import dev.coracle.Proposer;
+import dev.coracle.RaftHost;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -13,7 +14,12 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 
 /** Answers the web requests whose commands or queries fail. */
 @AutoConfiguration(
-        after = {RaftAutoConfiguration.class, RaftClientAutoConfiguration.class, StoreAutoConfiguration.class})
+        after = {
+            RaftHostAutoConfiguration.class,
+            RaftAutoConfiguration.class,
+            RaftClientAutoConfiguration.class,
+            StoreAutoConfiguration.class
+        })
 @ConditionalOnWebApplication
 @ConditionalOnClass({ControllerAdvice.class, ProblemDetail.class})
 @Conditional(RaftWebAutoConfiguration.UsesACluster.class)
@@ -25,6 +31,9 @@ class RaftWebAutoConfiguration {
 
         @ConditionalOnBean(Proposer.class)
         static final class HasProposer {}
+
+        @ConditionalOnBean(RaftHost.class)
+        static final class HasHost {}
 
         @ConditionalOnBean(type = StoreRequested.STORE_CLASS)
         static final class HasStore {}

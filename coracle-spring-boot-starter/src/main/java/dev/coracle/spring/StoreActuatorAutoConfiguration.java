@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import dev.coracle.Raft;
+import dev.coracle.RaftHost;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StoreMetrics;
@@ -38,15 +39,20 @@ class StoreActuatorAutoConfiguration {
     }
 
     @Bean
-    StoreMember coracleStoreMember(Store store) {
-        return new StoreMember(store.member().orElse(null));
+    StoreMember coracleStoreMember(Store store, ObjectProvider<RaftHost> hosts) {
+        return new StoreMember(store.member()
+                .filter(member ->
+                        hosts.stream().noneMatch(host -> host.raftAddress().equals(member.raftAddress())))
+                .orElse(null));
     }
 
     @Bean
     LivenessReporter coracleStoreLiveness(
-            Store store, ApplicationEventPublisher events, ObjectProvider<ApplicationAvailability> availability) {
-        return LivenessReporter.after(
-                availability, store.member().map(Raft::stopped).orElse(null), events);
+            StoreMember member,
+            ApplicationEventPublisher events,
+            ObjectProvider<ApplicationAvailability> availability) {
+        Raft<?, ?, ?> raft = member.raft();
+        return LivenessReporter.after(availability, raft == null ? null : raft.stopped(), events);
     }
 
     /** The status page, once the application exposes it. An application with its own member has the endpoint already. */

@@ -1,9 +1,11 @@
 package dev.coracle.spring;
 
+import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.Store;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -23,7 +25,7 @@ import org.springframework.scheduling.TaskScheduler;
 
 /**
  * Provides a {@code Store} from the properties below {@code coracle.store}: a member, or with {@code client.addresses} a
- * connection to members. It opens before the beans that use it, and closes after them and after all executors and
+ * connection to members. With {@code coracle.host.enabled} and without an address, it is a group of the host. It opens before the beans that use it, and closes after them and after all executors and
  * schedulers.
  *
  * <p>A store's member is no bean, and takes none of the beans that configure the application's own member.
@@ -39,6 +41,19 @@ public class StoreAutoConfiguration {
     @ConditionalOnMissingBean(Store.class)
     @EnableConfigurationProperties({StoreProperties.class, StoreProperties.Shared.class})
     static class FromProperties {
+        @Bean
+        @Conditional(RaftHostAutoConfiguration.Requested.class)
+        StoreGroup coracleStoreGroup(StoreProperties.Shared shared, Environment environment) {
+            RaftProperties properties = shared.store();
+            return () -> {
+                if (properties.raftAddress() != null || properties.hasClient()) {
+                    return Optional.empty();
+                }
+                StoreCheck.runOnHost(environment);
+                return Optional.of(HostSettings.withSnapshots(Store.TYPE, properties));
+            };
+        }
+
         // Members must run although nobody has used them yet.
         @Bean(BEAN)
         @Lazy(false)
@@ -49,17 +64,30 @@ public class StoreAutoConfiguration {
                 Environment environment,
                 ConfigurableListableBeanFactory beans,
                 ObjectProvider<SslBundles> bundles,
+                ObjectProvider<StoreGroup> group,
+                ObjectProvider<RaftHost> host,
                 ObjectProvider<StoreObserver> observer) {
             closeAfterExecutors(BEAN, beans);
             RaftProperties properties = shared.store();
             try {
                 PropertyCheck.run(Group.STORE, properties, environment, false);
-                StoreCheck.warnOfDisk(properties, environment);
-                StoreCheck.run(properties, application.getIfAvailable());
+                boolean onHost =
+                        group.stream().anyMatch(present -> present.type().isPresent());
+                if (!onHost) {
+                    StoreCheck.warnOfDisk(properties, environment);
+                    StoreCheck.run(properties, application.getIfAvailable());
+                }
                 Store.Builder builder = Store.builder();
                 RaftProperties.set(own.leaseTtl(), builder::leaseTtl);
                 RaftProperties.set(own.processName(), builder::processName);
                 RaftProperties.set(properties.requestTimeout(), builder::requestTimeout);
+                if (onHost) {
+                    // So that the host stops after the store has given up its locks.
+                    for (String name : beans.getBeanNamesForType(RaftHost.class)) {
+                        beans.registerDependentBean(name, BEAN);
+                    }
+                    return builder.on(host.getObject());
+                }
                 if (properties.hasClient()) {
                     return builder.connect(client -> {
                         properties.applyTo(client, Group.STORE);

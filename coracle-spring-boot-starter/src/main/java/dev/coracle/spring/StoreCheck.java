@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.codec.Dialect;
 import java.nio.file.Path;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -11,7 +12,32 @@ import org.springframework.core.env.Environment;
 final class StoreCheck {
     private static final String ADDRESSES = Group.STORE.nameOf(RaftProperties.Client.ADDRESSES);
 
+    /** What a store on a host does not take from the host. */
+    private static final Set<String> OF_GROUP = Set.of(
+            "enabled",
+            "leaseTtl",
+            "processName",
+            "requestTimeout",
+            "snapshotEntries",
+            "snapshotBytes",
+            "snapshotInterval",
+            "catchUpEntries");
+
     private StoreCheck() {}
+
+    /** Refuses the settings that a store on a host would ignore. An ignored directory would look like lost data. */
+    static void runOnHost(Environment environment) {
+        StoreRequested.given(environment)
+                .filter(setting -> !OF_GROUP.contains(setting))
+                .findFirst()
+                .ifPresent(setting -> {
+                    throw new IllegalArgumentException(Group.STORE.nameOf(setting)
+                            + ": must not be given for a store on the host, whose settings are below "
+                            + RaftProperties.PREFIX
+                            + "; remove it, or set " + Group.STORE.nameOf("raftAddress")
+                            + " to keep the store a cluster of its own");
+                });
+    }
 
     /**
      * Throws an {@link IllegalArgumentException} that names the property and the reason.

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Wraps the member of a store. As a bean of its own type, it would be taken for the application's member.
  *
- * @param raft null in a process that has connected
+ * @param raft null in a process that has connected, and for a host's replica, whose health is part of the host's
  */
 record StoreMember(@Nullable Raft<?, ?, ?> raft) {
     /** A process without a member is up: neither its restart nor sending its requests elsewhere would mend the cluster. */

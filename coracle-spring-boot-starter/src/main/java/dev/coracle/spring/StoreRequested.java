@@ -37,6 +37,11 @@ final class StoreRequested implements Condition {
                 .anyMatch(setting -> setting.equals(property) || setting.isAncestorOf(property));
     }
 
+    /** The settings of the store that the properties give. */
+    static Stream<String> given(Environment environment) {
+        return settings().filter(setting -> isGiven(nameOf(setting), environment));
+    }
+
     private static Stream<String> settings() {
         return Stream.of(RaftProperties.class, StoreProperties.class)
                 .flatMap(type -> Stream.of(type.getRecordComponents()))

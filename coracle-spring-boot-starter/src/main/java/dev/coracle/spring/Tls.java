@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.TlsManagers;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -21,6 +22,14 @@ final class Tls {
         RaftProperties.set(properties.sslBundle(), name -> {
             TlsManagers tls = of(group, name, bundles.get());
             member.tls(tls.server(), tls.channel());
+        });
+    }
+
+    /** The same for a host. */
+    static void secure(RaftHostBuilder host, RaftProperties properties, Supplier<SslBundles> bundles) {
+        RaftProperties.set(properties.sslBundle(), name -> {
+            TlsManagers tls = of(Group.APPLICATION, name, bundles.get());
+            host.tls(tls.server(), tls.channel());
         });
     }
 

@@ -194,7 +194,7 @@ class ActuatorTest {
         }
     }
 
-    private static MockHttpServletResponse get(MockMvc web, String path) throws Exception {
+    static MockHttpServletResponse get(MockMvc web, String path) throws Exception {
         return answer(web, "GET", path, "http://localhost");
     }
 

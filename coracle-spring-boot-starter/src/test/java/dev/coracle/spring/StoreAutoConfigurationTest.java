@@ -204,6 +204,8 @@ class StoreAutoConfigurationTest {
         assertThat(classes.resolve("META-INF/spring-configuration-metadata.json"))
                 .content()
                 .contains(
+                        "\"coracle.host.enabled\"",
+                        "\"coracle.host.shards\"",
                         "\"coracle.store.lease-ttl\"",
                         "\"coracle.store.raft-address\"",
                         "\"coracle.store.ssl.bundle\"",

@@ -140,6 +140,7 @@ class ReferenceTest {
         Map<String, RecordComponent> properties = new TreeMap<>();
         addProperties("coracle.", Class.forName("dev.coracle.spring.RaftProperties"), properties);
         addProperties("coracle.store.", Class.forName("dev.coracle.spring.StoreProperties"), properties);
+        addProperties("coracle.host.", Class.forName("dev.coracle.spring.HostProperties"), properties);
         List<String> named = new ArrayList<>();
         for (Row row : SETTINGS) {
             for (String name : row.code("Spring")) {

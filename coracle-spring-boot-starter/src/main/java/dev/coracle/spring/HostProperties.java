@@ -1,0 +1,26 @@
+package dev.coracle.spring;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+
+/**
+ * The settings that only a host has.
+ *
+ * @param enabled Whether the state machine, the GroupType beans and the store run as groups of one host, on one port and in one
+ *     data directory.
+ * @param shards Numbers of shards, by the names of GroupType beans' types. A type without a number runs as one group. The cluster
+ *     records the numbers, so they cannot be changed.
+ */
+@ConfigurationProperties(HostProperties.PREFIX)
+record HostProperties(
+        @DefaultValue("false") boolean enabled, @Nullable Map<String, Integer> shards) {
+    static final String PREFIX = RaftProperties.PREFIX + ".host";
+
+    static boolean isSetting(ConfigurationPropertyName property) {
+        return ConfigurationPropertyName.of(PREFIX + ".enabled").equals(property)
+                || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property);
+    }
+}

@@ -1,0 +1,112 @@
+package dev.coracle.spring;
+
+import static dev.coracle.spring.RaftProperties.set;
+
+import dev.coracle.GroupType;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StateMachine;
+import dev.coracle.codec.Dialect;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Divides the properties of a member between a host and a group's type. Each method throws an {@link IllegalArgumentException}
+ * if a value breaks a rule, naming the property, the value and the rule.
+ */
+final class HostSettings {
+    private HostSettings() {}
+
+    /** Sets what all groups share, except for the data directory and TLS. */
+    static void applyTo(RaftHostBuilder builder, RaftProperties given) {
+        refuse("learner", given.learner() ? "true" : null);
+        refuse("priority", given.priority());
+        refuse("dialect", given.dialect() == Dialect.NATIVE ? null : given.dialect());
+        refuse("olderMembers", given.olderMembers() ? "true" : null);
+        Group group = Group.APPLICATION;
+        builder.settingNames(group::nameOf)
+                .requireData(given.requireData() && !given.inMemory())
+                .daemonThreads(given.daemonThreads())
+                .certificateRoles(given.certificateRoles());
+        set(given.raftAddress(), builder::raftAddress);
+        set(given.advertiseAddress(), builder::advertiseAddress);
+        given.applyMode(
+                new RaftProperties.Modes(
+                        builder::id, builder::founders, builder::join, builder::bootstrap, builder::members),
+                group);
+        set(given.replaces(), builder::replaces);
+        set(given.ignoreCluster(), builder::ignoreCluster);
+        set(given.applicationVersion(), builder::applicationVersion);
+        set(given.skipEntry(), entries -> entries.forEach(builder::skipEntry));
+        set(given.clusterName(), builder::clusterName);
+        set(given.requestTimeout(), builder::requestTimeout);
+        set(given.tickInterval(), builder::tickInterval);
+        set(given.electionTicks(), builder::electionTicks);
+        set(given.heartbeatTicks(), builder::heartbeatTicks);
+        set(given.maxSnapshotTransfers(), builder::maxSnapshotTransfers);
+        set(given.snapshotBytesPerSecond(), size -> builder.snapshotBytesPerSecond(size.toBytes()));
+        set(
+                given.segmentBytes(),
+                size -> builder.segmentBytes(RaftProperties.toInt(group.nameOf("segmentBytes"), size)));
+        set(given.maxPendingBytes(), size -> builder.maxPendingBytes(size.toBytes()));
+    }
+
+    private static void refuse(String setting, @Nullable Object value) {
+        if (value != null) {
+            throw new IllegalArgumentException(Group.APPLICATION.nameOf(setting) + ": " + value
+                    + " must not be given with " + HostProperties.PREFIX + ".enabled: a host has no such setting");
+        }
+    }
+
+    /** Declares one group or a set of shards for each type, under the type's name. */
+    static void declare(RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given) {
+        Map<String, Integer> shards = Objects.requireNonNullElse(given.shards(), Map.of());
+        List<String> names = types.stream().map(GroupType::name).toList();
+        shards.forEach((name, count) -> {
+            String property = HostProperties.PREFIX + ".shards." + name + ": " + count;
+            if (!names.contains(name)) {
+                throw new IllegalArgumentException(
+                        property + " must name the type of a GroupType bean, which is one of " + names);
+            }
+            if (count < 1) {
+                throw new IllegalArgumentException(property + " must be at least 1");
+            }
+        });
+        for (GroupType<?, ?, ?> type : types) {
+            Integer count = shards.get(type.name());
+            if (count == null) {
+                builder.group(type.name(), type);
+            } else {
+                builder.shards(type.name(), type, count);
+            }
+        }
+    }
+
+    /** Returns the type with the settings for snapshots. */
+    static <C, R, S extends StateMachine<C, R>> GroupType<C, R, S> withSnapshots(
+            GroupType<C, R, S> type, RaftProperties given) {
+        GroupType<C, R, S> result = with(type, given.snapshotEntries(), GroupType::snapshotEntries);
+        result = with(result, given.snapshotBytes(), (before, size) -> before.snapshotBytes(size.toBytes()));
+        result = with(result, given.snapshotInterval(), GroupType::snapshotInterval);
+        return with(result, given.catchUpEntries(), GroupType::catchUpEntries);
+    }
+
+    /** Returns the type with all settings of the application's state machine. */
+    static <C, R, S extends StateMachine<C, R>> GroupType<C, R, S> ofApplication(
+            GroupType<C, R, S> type, RaftProperties given) {
+        Group group = Group.APPLICATION;
+        GroupType<C, R, S> result =
+                with(withSnapshots(type, given), given.acceptCodecShape(), GroupType::acceptCodecShape);
+        result = with(result, given.applicationName(), (before, name) -> before.kind(RaftProperties.kind(name, group)));
+        return with(
+                result,
+                given.maxEntryBytes(),
+                (before, size) -> before.maxEntryBytes(RaftProperties.toInt(group.nameOf("maxEntryBytes"), size)));
+    }
+
+    private static <T, V> T with(T type, @Nullable V value, BiFunction<T, V, T> setting) {
+        return value == null ? type : setting.apply(type, value);
+    }
+}

@@ -1,0 +1,78 @@
+package dev.coracle.spring;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftListener;
+import dev.coracle.StateMachine;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.LoggerFactory;
+
+/** The group in which a host runs the application's {@link StateMachine} bean. */
+final class MachineGroup {
+    /** The name of the group and of its type. Clusters record it, so it never changes. */
+    static final String NAME = "application";
+
+    private static final long POLL_MILLIS = 20;
+    private static final int POLLS_PER_LOG_LINE = 500;
+
+    private final AtomicBoolean machineUsed = new AtomicBoolean();
+    private final GroupType<Object, Object, StateMachine<Object, Object>> type;
+
+    /** @throws IllegalArgumentException if a property or a bean breaks a rule */
+    MachineGroup(StateMachine<Object, Object> machine, Codecs codecs, RaftProperties properties) {
+        GroupType<Object, Object, StateMachine<Object, Object>> plain =
+                GroupType.of(NAME, group -> once(machine), codecs.commands(), codecs.results());
+        CommandVersions<Object> versions = codecs.versionsOfMember(properties);
+        type = HostSettings.ofApplication(
+                versions == null ? plain : plain.commandVersion(versions::neededBy), properties);
+    }
+
+    /** A second start would apply the log to a machine that has applied it already. */
+    private StateMachine<Object, Object> once(StateMachine<Object, Object> machine) {
+        if (machineUsed.getAndSet(true)) {
+            throw new IllegalStateException("the state machine bean has run before, and a replica needs a new machine;"
+                    + " restart the application, or declare a GroupType bean instead");
+        }
+        return machine;
+    }
+
+    GroupType<?, ?, ?> type(List<RaftListener> listeners) {
+        GroupType<?, ?, ?> result = type;
+        for (RaftListener listener : listeners) {
+            result = result.listener(group -> listener);
+        }
+        return result;
+    }
+
+    /**
+     * Returns the host's replica. At the first start, that waits until a majority of the hosts has created the group.
+     *
+     * @throws IllegalStateException if the replica or the host has stopped
+     */
+    Raft<?, ?, ?> awaitReplica(RaftHost host) throws InterruptedException {
+        for (long polls = 1; ; polls++) {
+            Optional<Raft<Object, Object, StateMachine<Object, Object>>> replica = host.replica(NAME, type);
+            if (replica.isPresent()) {
+                return replica.get();
+            }
+            if (host.stopped().isDone()) {
+                throw new IllegalStateException(
+                        "its host has stopped: " + host.stopped().join().text());
+            }
+            GroupStatus status = host.status(NAME).orElseThrow();
+            String reason = status.problem().orElse("no reason is known");
+            if (status.state() == GroupStatus.State.STOPPED) {
+                throw new IllegalStateException(reason);
+            }
+            if (polls % POLLS_PER_LOG_LINE == 0) {
+                LoggerFactory.getLogger(MachineGroup.class)
+                        .warn("the application waits for the replica of its state machine: {}", reason);
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+}

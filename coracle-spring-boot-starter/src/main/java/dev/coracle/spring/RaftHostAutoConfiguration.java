@@ -1,0 +1,138 @@
+package dev.coracle.spring;
+
+import dev.coracle.GroupType;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * With {@code coracle.host.enabled}, starts a {@link RaftHost} whose groups are the application's {@link StateMachine}, its
+ * {@link GroupType} beans and the store. The host starts before the beans that use it, and stops after them.
+ */
+@AutoConfiguration(before = {RaftAutoConfiguration.class, StoreAutoConfiguration.class})
+@Conditional(RaftHostAutoConfiguration.Requested.class)
+@ConditionalOnMissingBean(RaftHost.class)
+@EnableConfigurationProperties({RaftProperties.class, HostProperties.class})
+public class RaftHostAutoConfiguration {
+    static final class Requested implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            Binder binder = Binder.get(context.getEnvironment());
+            return binder.bind(HostProperties.PREFIX + ".enabled", Boolean.class)
+                            .orElse(false)
+                    && binder.bind(Group.APPLICATION.nameOf("enabled"), Boolean.class)
+                            .orElse(true);
+        }
+    }
+
+    // Hosts must run although nobody has used them yet.
+    @Bean
+    @Lazy(false)
+    RaftHost raftHost(
+            RaftProperties properties,
+            HostProperties hostProperties,
+            Environment environment,
+            ObjectProvider<MachineGroup> machine,
+            ObjectProvider<ListenerBeans> listeners,
+            ObjectProvider<GroupType<?, ?, ?>> types,
+            ObjectProvider<StoreGroup> store,
+            ObjectProvider<SslBundles> bundles,
+            ObjectProvider<StorageObserver> observer,
+            ObjectProvider<RaftHostCustomizer> customizers) {
+        try {
+            PropertyCheck.run(
+                    Group.APPLICATION,
+                    properties,
+                    environment,
+                    customizers.stream().findAny().isPresent());
+            RaftHostBuilder builder = RaftHost.builder();
+            HostSettings.applyTo(builder, properties);
+            Tls.secure(builder, properties, bundles::getObject);
+            observer.ifUnique(builder::storageObserver);
+            machine.ifAvailable(group -> builder.group(
+                    MachineGroup.NAME, group.type(listeners.getObject().forMember())));
+            store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));
+            HostSettings.declare(builder, types.orderedStream().toList(), hostProperties);
+            RaftProperties.set(properties.dataDirectory(), builder::dataDirectory);
+            customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+            return properties.inMemory() ? startInTemporaryDirectory(builder) : builder.start();
+        } catch (IllegalArgumentException | StartException | StorageException | IOException e) {
+            throw new MemberNotStartedException("the Raft host", e);
+        }
+    }
+
+    /** A host needs files. These are lost when it stops, like the state of a member in memory. */
+    private static RaftHost startInTemporaryDirectory(RaftHostBuilder builder)
+            throws IOException, StartException, StorageException {
+        Path directory = Files.createTempDirectory("coracle-host-");
+        Runnable delete = () -> FileSystemUtils.deleteRecursively(directory.toFile());
+        try {
+            RaftHost host = builder.dataDirectory(directory).start();
+            var unused = host.stopped().thenRun(delete);
+            return host;
+        } catch (StartException | StorageException | RuntimeException e) {
+            delete.run();
+            throw e;
+        }
+    }
+
+    /** Its {@code Raft} bean takes the place of that of {@link RaftAutoConfiguration}. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnSingleCandidate(StateMachine.class)
+    @ConditionalOnMissingBean(Raft.class)
+    static class Machine {
+        private static final String SUBJECT = "the replica of the state machine";
+
+        @Bean
+        @SuppressWarnings("unchecked") // The types of the beans have been compared where that matters: for the codecs.
+        MachineGroup coracleMachineGroup(
+                StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
+            try {
+                String[] customizers = beans.getBeanNamesForType(RaftCustomizer.class);
+                if (customizers.length > 0) {
+                    throw new IllegalArgumentException("the bean " + customizers[0] + " is a RaftCustomizer, which a"
+                            + " host cannot apply; use a RaftHostCustomizer for the host's settings, and a GroupType"
+                            + " bean in place of the state machine bean for the machine's");
+                }
+                return new MachineGroup((StateMachine<Object, Object>) machine, new Codecs(beans, machine), properties);
+            } catch (IllegalArgumentException e) {
+                throw new MemberNotStartedException(SUBJECT, e);
+            }
+        }
+
+        // The host closes the replica, after it has handed over all leaderships at once.
+        @Bean(destroyMethod = "")
+        @Lazy(false)
+        Raft<?, ?, ?> raft(RaftHost host, MachineGroup group) throws InterruptedException {
+            try {
+                return group.awaitReplica(host);
+            } catch (IllegalStateException e) {
+                throw new MemberNotStartedException(SUBJECT, e);
+            }
+        }
+    }
+}

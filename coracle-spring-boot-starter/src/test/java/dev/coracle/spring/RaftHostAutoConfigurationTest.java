@@ -1,0 +1,174 @@
+package dev.coracle.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftListener;
+import dev.coracle.store.Store;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.test.web.servlet.MockMvc;
+import org.springframework.test.web.servlet.setup.MockMvcBuilders;
+
+@Timeout(120)
+class RaftHostAutoConfigurationTest {
+    private static final GroupType<Long, Long, Sum> CARTS =
+            GroupType.of("carts", group -> new Sum(), Codec.int64(), Codec.int64());
+
+    private static final String[] HOST = {
+        "coracle.host.enabled=true",
+        "coracle.raft-address=127.0.0.1:0",
+        "coracle.in-memory=true",
+        "coracle.segment-bytes=4MB",
+        "coracle.tick-interval=20ms",
+        "coracle.request-timeout=30s"
+    };
+
+    private final ApplicationContextRunner host = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(
+                    RaftAutoConfiguration.class, RaftHostAutoConfiguration.class, StoreAutoConfiguration.class))
+            .withPropertyValues(HOST);
+
+    private ApplicationContextRunner durable(Path folder) {
+        return host.withUserConfiguration(RaftAutoConfigurationTest.SumMachine.class)
+                .withPropertyValues(
+                        "coracle.raft-address=127.0.0.1:" + TestPorts.take(),
+                        "coracle.in-memory=false",
+                        "coracle.data-directory=" + folder);
+    }
+
+    @Test
+    void theMachineTheTypesAndTheStoreShareOneHostAndItsDirectory(@TempDir Path folder) {
+        CompletableFuture<Long> led = new CompletableFuture<>();
+        ApplicationContextRunner all = durable(folder)
+                .withBean(GroupType.class, () -> CARTS)
+                .withBean(RaftHostCustomizer.class, () -> builder -> builder.group("orders", CARTS))
+                .withBean(RaftListener.class, () -> new RaftListener() {
+                    @Override
+                    public void onLeadershipGained(long term) {
+                        led.complete(term);
+                    }
+                })
+                .withBean(StoreAutoConfigurationTest.Farewell.class)
+                .withPropertyValues("coracle.host.shards.carts=2", "coracle.store.request-timeout=30s");
+        for (long start : new long[] {1, 2}) {
+            all.run(context -> {
+                RaftHost started = context.getBean(RaftHost.class);
+                assertThat(started.status().groups())
+                        .extracting(GroupStatus::name)
+                        .containsExactlyInAnyOrder("application", "store", "carts/0", "carts/1", "orders");
+                assertThat(context.getBean(RaftAutoConfigurationTest.Caller.class)
+                                .add(1))
+                        .isEqualTo(start);
+                assertThat(started.shards("carts", CARTS)
+                                .of("alice")
+                                .propose(1L)
+                                .join())
+                        .isEqualTo(start);
+                assertThat(context.getBean(Store.class).counter("farewells").add(0))
+                        .isEqualTo(start - 1);
+                assertThat(led).succeedsWithin(30, TimeUnit.SECONDS);
+            });
+        }
+    }
+
+    @Test
+    void aStoreWithAnAddressStaysAClusterOfItsOwn() {
+        host.withPropertyValues(StoreAutoConfigurationTest.MEMBER).run(context -> {
+            assertThat(context).doesNotHaveBean(Raft.class);
+            assertThat(context.getBean(RaftHost.class).status().groups()).isEmpty();
+            assertThat(context.getBean(Store.class).counter("a").add(1)).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void theDirectoryOfASingleMemberIsRefused(@TempDir Path folder) {
+        ApplicationContextRunner hosted = durable(folder);
+        hosted.withPropertyValues("coracle.host.enabled=false")
+                .run(context -> assertThat(context).hasSingleBean(Raft.class).doesNotHaveBean(RaftHost.class));
+        hosted.run(context -> assertThat(description(context.getStartupFailure()))
+                .startsWith("the Raft host does not start: ")
+                .contains(folder.toString(), "single member"));
+    }
+
+    @Test
+    void aStoppedReplicaIsAWarningAndTheProbesFollowTheHost() {
+        new WebApplicationContextRunner()
+                .withUserConfiguration(RaftAutoConfigurationTest.SumMachine.class, ActuatorTest.Application.class)
+                .withPropertyValues(HOST)
+                .withPropertyValues(
+                        "coracle.store.enabled=true",
+                        "management.endpoint.health.probes.enabled=true",
+                        "management.endpoint.health.show-details=always")
+                .run(context -> {
+                    MockMvc web = MockMvcBuilders.webAppContextSetup(context).build();
+                    RaftHost started = context.getBean(RaftHost.class);
+                    Raft<Long, Long, Sum> raft = context.getBean(RaftAutoConfigurationTest.Caller.class)
+                            .raft();
+                    raft.propose(1L).join();
+                    var unused = raft.propose(Long.MAX_VALUE);
+                    raft.stopped().join();
+                    assertThatThrownBy(started.restart("application")::join)
+                            .hasMessageContaining("restart the application");
+
+                    AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+                    AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+                    assertThat(ActuatorTest.get(web, "/health/liveness").getStatus())
+                            .isEqualTo(200);
+                    assertThat(ActuatorTest.get(web, "/health/readiness").getStatus())
+                            .isEqualTo(200);
+                    assertThat(ActuatorTest.get(web, "/health/coracle").getContentAsString())
+                            .contains("UP", "the replica of application has stopped");
+
+                    started.close();
+                    assertThat(ActuatorTest.get(web, "/health/readiness").getStatus())
+                            .isEqualTo(503);
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            learner=true           | coracle.learner: true must not be given with coracle.host.enabled
+            dialect=raft-rs        | coracle.dialect: RAFT_RS must not be given with
+            election-ticks=0       | coracle.election-ticks: 0
+            host.shards.cart=2     | coracle.host.shards.cart: 2 must name the type of a GroupType bean, which is one of [carts]
+            host.shards.carts=0    | coracle.host.shards.carts: 0 must be at least 1
+            store.data-directory=a | coracle.store.data-directory: must not be given for a store on the host
+            jion=a                 | see coracle.join
+            """)
+    void wrongPropertiesAreNamed(String property, String error) {
+        host.withBean(GroupType.class, () -> CARTS)
+                .withPropertyValues("coracle." + property)
+                .run(context ->
+                        assertThat(description(context.getStartupFailure())).contains(error));
+    }
+
+    @Test
+    void aCustomizerOfAMemberIsNotIgnored() {
+        host.withBean(Sum.class)
+                .withBean("checks", RaftCustomizer.class, () -> builder -> {})
+                .run(context -> assertThat(description(context.getStartupFailure()))
+                        .contains("the bean checks is a RaftCustomizer", "use a RaftHostCustomizer"));
+    }
+
+    private static String description(Throwable failure) {
+        return new StartFailureAnalyzer().analyze(failure).getDescription();
+    }
+}
