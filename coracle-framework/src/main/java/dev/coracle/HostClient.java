@@ -6,12 +6,15 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.ClientRoute;
 import dev.coracle.internal.client.GroupClients;
+import dev.coracle.internal.client.HostBackups;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import io.grpc.ChannelCredentials;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>It stays with its cluster as a {@link RaftClient} does. A group that is flooded or blocked, or whose codec blocks, delays no
- * other group. Under {@link RaftHostBuilder#certificateRoles}, {@link #status}, {@link #balanceLeaders} and {@link #remove} need
+ * other group. Under {@link RaftHostBuilder#certificateRoles}, {@link #status}, backups, {@link #balanceLeaders} and {@link #remove} need
  * an administrator's certificate.
  */
 public final class HostClient implements AutoCloseable {
@@ -232,6 +235,22 @@ public final class HostClient implements AutoCloseable {
      */
     public CompletableFuture<Integer> balanceLeaders() {
         return calls.balanceLeaders();
+    }
+
+    /**
+     * Writes a backup of all groups, as {@link RaftHost#backup} does. Each comes from the first host that answers and runs it.
+     * Waits as long as {@link ClusterClient#backup} for each group.
+     *
+     * @param out stays open
+     * @throws IOException what the stream throws, or why a group has no backup
+     */
+    public void backup(OutputStream out) throws IOException {
+        new HostBackups(calls).writeAll(out);
+    }
+
+    /** Writes a backup of one group, which may be a shard, in the format of {@link Raft#backup}. See {@link #backup}. */
+    public void backupGroup(String name, OutputStream out) throws IOException {
+        new HostBackups(calls).writeGroup(name, out);
     }
 
     /** Removes a host from all groups and then from the cluster, as {@link RaftHost#remove}. */

@@ -403,7 +403,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         }
     }
 
-    private static <T extends @Nullable Object> T await(CompletableFuture<T> future) {
+    static <T extends @Nullable Object> T await(CompletableFuture<T> future) {
         try {
             return future.join();
         } catch (CompletionException e) {

@@ -1,11 +1,17 @@
 package dev.coracle;
 
+import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.host.Declarations;
 import dev.coracle.internal.host.RunningHost;
 import dev.coracle.internal.hosted.LocalClient;
 import dev.coracle.internal.hosted.ReplicaSlot;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -162,6 +168,35 @@ public final class RaftHost implements AutoCloseable {
     /** Spreads the leaders evenly over the hosts that keep up; gives how many have moved. Starts and joins do this by themselves. */
     public CompletableFuture<Integer> balanceLeaders() {
         return host.balanceLeaders();
+    }
+
+    /**
+     * Writes a backup of all groups, for {@link StoppedHost#restore}. The groups are taken one after the other, each as by {@link
+     * Raft#backup}: it has all that was acknowledged before the call, but is not of one moment. For one group, call that method
+     * on its {@link #replica}.
+     *
+     * @param out stays open
+     * @throws IOException what the stream throws
+     * @throws StorageException if a snapshot cannot be read
+     * @throws RaftException if the hosts or a group have no leader, or a replica does not run here
+     */
+    public void backup(OutputStream out) throws IOException, StorageException {
+        CatalogueState catalogue = Raft.await(root.read(machine -> ((Catalogue) machine).state()));
+        HostBackup.of(catalogue).write(this::backupGroup, out);
+    }
+
+    private void backupGroup(String name, OutputStream out) throws IOException, StorageException {
+        ReplicaSlot slot = host.replicas().slot(name);
+        GroupEngine<?, ?, ?> engine = slot == null ? null : slot.running();
+        if (engine == null) {
+            throw new RaftException(
+                    RaftException.Kind.STOPPED,
+                    RaftException.Certainty.NOT_DONE,
+                    null,
+                    "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient",
+                    null);
+        }
+        new Raft<>(engine, true).backup(out);
     }
 
     /** This host's id. */

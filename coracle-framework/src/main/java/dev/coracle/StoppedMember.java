@@ -3,7 +3,9 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
+import dev.coracle.internal.backup.RestoredLog;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
@@ -12,12 +14,10 @@ import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.StoredMembers;
 import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.NativeFormat;
-import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
@@ -185,9 +185,8 @@ public final class StoppedMember implements AutoCloseable {
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 required = fill(log, streams(world, snapshots), reader);
             }
-            long clusterId = newClusterId(world);
-            ClusterFile file = restoredFile(reader.head(), clusterId)
-                    .inNewCluster(clusterId)
+            BackupHead head = reader.head();
+            ClusterFile file = head.restoredFile(newClusterId(world), head.clusterName(), head.id(), head.kind())
                     .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 StoppedMember member = new StoppedMember(world, directory, file, snapshots, log);
@@ -200,42 +199,22 @@ public final class StoppedMember implements AutoCloseable {
         }
     }
 
-    /**
-     * Writes what a backup holds. Its members but this one are left out, from the first entry on: they may run, and would be
-     * called.
-     *
-     * @return the version that the backup requires
-     */
+    /** Writes what a backup holds, and returns the version that it requires. */
     private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader)
             throws IOException, StorageException {
         log.recover(GROUP);
-        ConfState alone = ConfState.ofVoters(reader.head().id());
-        SnapshotMetadata snapshot = new SnapshotMetadata(
-                reader.head().snapshot().index(), reader.head().snapshot().term(), alone);
-        Version[] required = {Version.NONE};
-        if (snapshot.index() > 0) {
-            try (SnapshotStore.Sink sink = snapshots.create(GROUP, snapshot)) {
-                InputStream data = reader.data();
-                SnapshotHead head = SnapshotHead.read(data);
-                required[0] = head.table().required();
-                head.with(alone).write(sink.data());
-                data.transferTo(sink.data());
-                sink.commit();
-            }
-            log.appendSnapshot(GROUP, snapshot);
-            log.append(GROUP, new HardState(snapshot.term(), 0, snapshot.index()), List.of());
-        }
-        long[] term = {snapshot.term()};
-        reader.readEntries(entry -> {
-            term[0] = entry.term();
-            boolean change = entry.type() != EntryType.NORMAL;
-            Entry kept = change ? new Entry(entry.term(), entry.index(), EntryType.NORMAL, null) : entry;
-            log.append(GROUP, HardState.EMPTY, List.of(kept));
-            required[0] = required[0].max(Envelope.RequireVersion.in(kept.data()));
-        });
-        log.append(GROUP, new HardState(term[0], 0, reader.head().lastIndex()), List.of());
+        long id = reader.head().id();
+        RestoredLog restored = RestoredLog.fill(
+                reader,
+                id,
+                table -> table.withConfiguration(ConfState.ofVoters(id), Ids.byId()),
+                snapshots,
+                log,
+                entry -> log.append(GROUP, HardState.EMPTY, List.of(entry)));
+        log.append(
+                GROUP, new HardState(restored.last().term(), 0, restored.last().index()), List.of());
         log.sync();
-        return required[0];
+        return restored.required();
     }
 
     private static DataDirectory lock(Disk disk, Path path, @Nullable LogStoreFactory logStore)
@@ -257,6 +236,8 @@ public final class StoppedMember implements AutoCloseable {
         if (file.dialect() != Dialect.NATIVE) {
             fault = "is of a cluster that speaks " + ClusterFile.dialectText(file.dialect())
                     + ", whose members carry no id of their cluster: old ones could not be kept out";
+        } else if (file.kind().equals(Kinds.HOST)) {
+            fault = "is a RaftHost with many groups: write a backup with StoppedHost, and restore that";
         } else if (file.state() == ClusterFile.State.LEFT) {
             fault = "left its cluster or was removed from it, and has nothing that came later. Take another survivor";
         } else if (!directory.holdsLog()) {
@@ -375,24 +356,6 @@ public final class StoppedMember implements AutoCloseable {
             members.apply(entry);
         }
         last = new EntryId(term, last.index() + entries.size());
-    }
-
-    /** The cluster file for restoring a backup's member into a new cluster. */
-    private static ClusterFile restoredFile(BackupHead head, long clusterId) {
-        return new ClusterFile(
-                Dialect.NATIVE,
-                clusterId,
-                head.clusterName(),
-                head.id(),
-                head.incarnation(),
-                ClusterFile.State.MEMBER,
-                head.address(),
-                List.of(),
-                Ids.byId(),
-                Ids.byId(),
-                ClusterFile.Past.NONE,
-                Version.NONE,
-                head.kind());
     }
 
     private static long newClusterId(World world) {

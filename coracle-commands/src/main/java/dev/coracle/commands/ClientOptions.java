@@ -1,6 +1,7 @@
 package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.HostClient;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,14 @@ final class ClientOptions {
     ClusterClient open(List<String> addresses) throws IOException {
         ClusterClient.Builder client =
                 ClusterClient.builder().addresses(addresses).tls(tls.credentials());
+        if (clusterName != null) {
+            client.clusterName(clusterName);
+        }
+        return client.open();
+    }
+
+    HostClient openHosts(List<String> addresses) throws IOException {
+        HostClient.Builder client = HostClient.builder().addresses(addresses).tls(tls.credentials());
         if (clusterName != null) {
             client.clusterName(clusterName);
         }

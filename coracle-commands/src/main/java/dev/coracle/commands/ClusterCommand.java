@@ -1,20 +1,26 @@
 package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
+import dev.coracle.HostClient;
 import dev.coracle.StartException;
+import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
+import dev.coracle.wal.shared.HostContents;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -68,7 +74,7 @@ public final class ClusterCommand implements Runnable {
             description = {
                 "Writes a backup of a running cluster, or of a member that does not run, to a file.",
                 "",
-                "That of a running cluster has everything that was acknowledged before, and holds up nobody.",
+                "That of a running cluster has everything that was acknowledged before, and holds up nobody. That of hosts has all their groups.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = Version.class,
@@ -140,14 +146,32 @@ public final class ClusterCommand implements Runnable {
         private @Nullable Path directory;
 
         void backup(OutputStream out, ClientOptions options) throws IOException, StartException, StorageException {
-            if (directory != null) {
+            if (directory == null) {
+                backupRunning(out, options);
+            } else if (HostContents.isIn(new FileDisk(), directory)) {
+                try (StoppedHost host = StoppedHost.open(directory)) {
+                    host.backup(out);
+                }
+            } else {
                 try (StoppedMember member = StoppedMember.open(directory)) {
                     member.backup(out);
                 }
-                return;
             }
+        }
+
+        private void backupRunning(OutputStream out, ClientOptions options) throws IOException {
             try (ClusterClient client = options.open(addresses)) {
-                client.backup(out);
+                try {
+                    client.backup(out);
+                } catch (IOException e) {
+                    // Hosts refuse that request, before anything is written.
+                    if (!client.kind().map(ClusterKind::toString).orElse("").equals("host")) {
+                        throw e;
+                    }
+                    try (HostClient hosts = options.openHosts(addresses)) {
+                        hosts.backup(out);
+                    }
+                }
             }
         }
     }
@@ -175,7 +199,11 @@ public final class ClusterCommand implements Runnable {
                     Path directory) {
         return Work.run(spec, () -> {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-                StoppedMember.restore(in, directory);
+                if (isOfHosts(in)) {
+                    StoppedHost.restore(directory, StoppedHost.Source.host(in));
+                } else {
+                    StoppedMember.restore(in, directory);
+                }
             } catch (NoSuchFileException e) {
                 throw new CommandFailedException("there is no file " + file);
             } catch (IOException | StartException | StorageException e) {
@@ -184,6 +212,14 @@ public final class ClusterCommand implements Runnable {
             spec.commandLine().getOut().println("done: start the member in " + directory + ", then let others join it");
             return ExitCode.OK;
         });
+    }
+
+    private static boolean isOfHosts(InputStream backup) throws IOException {
+        byte[] magic = "CoraHost".getBytes(StandardCharsets.US_ASCII);
+        backup.mark(magic.length);
+        byte[] found = backup.readNBytes(magic.length);
+        backup.reset();
+        return Arrays.equals(found, magic);
     }
 
     @Command(

@@ -10,6 +10,7 @@ import dev.coracle.wal.shared.HostLayout;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.LogContents;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,8 +54,9 @@ final class HostCheck {
                 check(HostContents.read(disk, directory), List.copyOf(damaged.keySet()));
             }
         } catch (StorageException e) {
-            lines.add("damaged: " + e.getMessage());
-            return new WalVerify.Report(WalVerdict.DAMAGED, false, lines);
+            boolean unreadable = e.getCause() instanceof IOException;
+            lines.add((unreadable ? "unreadable, so it may be sound or not: " : "damaged: ") + e.getMessage());
+            return new WalVerify.Report(WalVerdict.DAMAGED, unreadable, lines);
         }
         if (damaged.isEmpty()) {
             lines.add("sound: the journal, the root group and " + groups + (groups == 1 ? " group" : " groups"));
@@ -88,10 +90,14 @@ final class HostCheck {
                 LogContents log = host.log(key);
                 log.entries().read(log.firstIndex(), log.lastIndex(), entry -> {});
                 host.damagedSnapshots(key).forEach(text -> damaged.put(key, new Damage(text, false)));
-                Inspector.findCheckpointDamage(log.snapshots())
-                        .ifPresent(text -> damaged.put(key, new Damage(text, true)));
+                if (log.snapshot().index() > 0) {
+                    Inspector.findCheckpointDamage(log.snapshots())
+                            .ifPresent(text -> damaged.put(key, new Damage(text, true)));
+                }
             } catch (StorageException | IOException e) {
-                damaged.put(key, new Damage(String.valueOf(e.getMessage()), true));
+                damaged.put(
+                        key,
+                        new Damage(String.valueOf(e.getMessage()), !(e.getCause() instanceof AccessDeniedException)));
             }
         }
     }

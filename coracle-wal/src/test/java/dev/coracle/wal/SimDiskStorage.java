@@ -45,7 +45,8 @@ final class SimDiskStorage implements SimStorage {
     @Override
     public LogStore openLog() throws StorageException {
         if (shared) {
-            HostStorage host = new HostStorage(disk.process(), Path.of("/data"), SharedLogOptions.of(options));
+            HostStorage host =
+                    new HostStorage(disk.process(), Path.of("/data"), SharedLogOptions.of(options, Long.MAX_VALUE));
             snapshots = host.snapshots(HostStorage.ROOT);
             return new Remembering(host.openLog(HostStorage.ROOT));
         }

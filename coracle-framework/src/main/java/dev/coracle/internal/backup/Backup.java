@@ -23,7 +23,7 @@ import java.util.zip.CheckedOutputStream;
  */
 public final class Backup {
     /** "CoraBack" */
-    private static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
+    static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
 
     private static final int VERSION = 1;
 
@@ -68,9 +68,26 @@ public final class Backup {
         out.flush();
     }
 
-    private static void writePiece(byte[] bytes, DataOutputStream out) throws IOException {
+    static void writePiece(byte[] bytes, DataOutputStream out) throws IOException {
         out.writeInt(bytes.length);
         out.write(bytes);
+    }
+
+    static byte[] readPiece(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        // readNBytes allocates as it reads, so a corrupt length cannot cause a huge allocation.
+        byte[] bytes = length < 0 ? new byte[0] : in.readNBytes(length);
+        if (bytes.length != length) {
+            throw new EOFException("the backup is damaged: a piece of " + Integer.toUnsignedString(length)
+                    + " bytes ends after " + bytes.length);
+        }
+        return bytes;
+    }
+
+    static void requireVersion(int found, int known) throws IOException {
+        if (found != known) {
+            throw new IOException("the backup's version " + found + " is not known here: use a newer Coracle");
+        }
     }
 
     /** Reads a backup sequentially: header, snapshot data, entries. */
@@ -84,14 +101,15 @@ public final class Backup {
         public Reader(InputStream source) throws IOException {
             checked = new CheckedInputStream(source, new CRC32C());
             in = new DataInputStream(checked);
-            if (in.readLong() != MAGIC) {
-                throw new IOException("this is not a cluster backup");
+            long magic = in.readLong();
+            if (magic != MAGIC) {
+                throw new IOException(
+                        magic == HostBackup.MAGIC
+                                ? "this is a backup of a host with its groups: restore it with StoppedHost.Source.host"
+                                : "this is not a cluster backup");
             }
-            int version = in.readInt();
-            if (version != VERSION) {
-                throw new IOException("the backup's version " + version + " is not known here: use a newer Coracle");
-            }
-            byte[] header = readPiece();
+            requireVersion(in.readInt(), VERSION);
+            byte[] header = readPiece(in);
             kindFollows = header.length > 0 && header[0] == KIND_FOLLOWS;
             if (kindFollows) {
                 header[0] = 0;
@@ -140,7 +158,7 @@ public final class Backup {
             for (long index = head.snapshot().index() + 1; index <= head.lastIndex(); index++) {
                 Entry entry;
                 try {
-                    entry = EtcdCodec.INSTANCE.entries().decode(readPiece());
+                    entry = EtcdCodec.INSTANCE.entries().decode(readPiece(in));
                 } catch (CodecException e) {
                     throw new IOException("the backup is damaged at entry " + index + ": " + e.getMessage(), e);
                 }
@@ -153,7 +171,7 @@ public final class Backup {
             }
             verifyChecksum();
             if (kindFollows) {
-                head = head.withKind(new String(readPiece(), StandardCharsets.UTF_8));
+                head = head.withKind(new String(readPiece(in), StandardCharsets.UTF_8));
                 verifyChecksum();
             }
         }
@@ -163,17 +181,6 @@ public final class Backup {
             if (in.readInt() != expected) {
                 throw new IOException("the backup is damaged: its checksum does not match its content");
             }
-        }
-
-        private byte[] readPiece() throws IOException {
-            int length = in.readInt();
-            // readNBytes allocates as it reads, so a corrupt length cannot cause a huge allocation.
-            byte[] bytes = length < 0 ? new byte[0] : in.readNBytes(length);
-            if (bytes.length != length) {
-                throw new EOFException("the backup is damaged: a piece of " + Integer.toUnsignedString(length)
-                        + " bytes ends after " + bytes.length);
-            }
-            return bytes;
         }
     }
 }

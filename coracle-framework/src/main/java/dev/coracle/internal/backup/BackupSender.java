@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +46,7 @@ public final class BackupSender implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /** Confined to the worker. Derived from the clock, so that numbers are not reused after a restart. */
+    /** Guarded by this. Derived from the clock, so that numbers are not reused after a restart. */
     private long lastNumber = Long.MIN_VALUE;
 
     /** @param worker the worker of {@code backups} */
@@ -57,6 +58,11 @@ public final class BackupSender implements AutoCloseable {
 
     /** Handles a request, which carries a session number or {@link #BEGIN}. */
     public void handle(ByteReader in, Responder responder) throws MalformedException {
+        handle(backups, in, responder);
+    }
+
+    /** The same for any group of a host. A backup without a source, whose replica does not run, gets an empty answer. */
+    public void handle(@Nullable BackupSource source, ByteReader in, Responder responder) throws MalformedException {
         long number = in.int64("session");
         long leftNanos = in.int64("leftNanos");
         in.end("request");
@@ -64,13 +70,17 @@ public final class BackupSender implements AutoCloseable {
             worker.execute(() -> sendNextPiece(number, responder));
             return;
         }
-        backups.open(
+        if (source == null) {
+            responder.answer(new byte[0]);
+            return;
+        }
+        source.open(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
                 Replies.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
                 e -> responder.refuse(String.valueOf(e.getMessage())));
     }
 
-    private void begin(BackupSource.Opened opened, Responder responder) {
+    private synchronized void begin(BackupSource.Opened opened, Responder responder) {
         if (sessions.size() >= MAX_SESSIONS) {
             release(opened.source());
             responder.refuse(Ids.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS

@@ -4,6 +4,7 @@ import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
@@ -15,15 +16,21 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /** The data of a backup, which a client fetches from a {@link BackupSender} one piece at a time. */
 public final class BackupReceiver extends InputStream {
     private static final Duration PIECE_TIMEOUT = Duration.ofMinutes(1);
 
-    /** A backup that a member holds open. */
-    private record Session(MembersReply member, long number, BackupHead head) {}
+    /**
+     * A backup that a member holds open.
+     *
+     * @param group null unless the member is a host
+     */
+    private record Session(MembersReply member, @Nullable String group, long number, BackupHead head) {}
 
     private final OperatorCalls calls;
     private final Session session;
@@ -48,32 +55,54 @@ public final class BackupReceiver extends InputStream {
             MembersReply member = session.member;
             session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
         }
+        write(calls, session, session.member.list().kind(), out);
+    }
+
+    /** Fetches a group's backup from a host, and writes it. Returns false if the host does not run the group. */
+    static boolean receiveGroup(OperatorCalls calls, MembersReply host, String group, String kind, OutputStream out)
+            throws IOException {
+        byte[] request = request(group, BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
+        Optional<Session> session = await(calls.run(
+                OperatorCalls.SNAPSHOT_TIMEOUT,
+                () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_BACKUP, request)
+                        .thenApply(Calls.decoding(
+                                host.address(),
+                                reply -> reply.length == 0
+                                        ? Optional.empty()
+                                        : Optional.of(session(host, group, reply))))));
+        if (session.isPresent()) {
+            write(calls, session.get(), kind, out);
+        }
+        return session.isPresent();
+    }
+
+    private static void write(OperatorCalls calls, Session session, String kind, OutputStream out) throws IOException {
         try {
-            Backup.write(
-                    session.head.withKind(session.member.list().kind()),
-                    new BackupReceiver(calls, session),
-                    entries -> {},
-                    out);
+            Backup.write(session.head.withKind(kind), new BackupReceiver(calls, session), entries -> {}, out);
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
     private static CompletableFuture<Session> begin(OperatorCalls calls, MembersReply member) {
-        byte[] request = request(BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
+        byte[] request = request(null, BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
         return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
-                .thenApply(Calls.decoding(member.address(), reply -> {
-                    ByteReader in = new ByteReader(reply);
-                    return new Session(member, in.int64("session"), BackupHead.decode(in.rest()));
-                }));
+                .thenApply(Calls.decoding(member.address(), reply -> session(member, null, reply)));
     }
 
-    private static byte[] request(long number, Duration timeout) {
-        return new ByteWriter().int64(number).int64(timeout.toNanos()).toByteArray();
+    private static Session session(MembersReply member, @Nullable String group, byte[] reply)
+            throws MalformedException {
+        ByteReader in = new ByteReader(reply);
+        return new Session(member, group, in.int64("session"), BackupHead.decode(in.rest()));
+    }
+
+    private static byte[] request(@Nullable String group, long number, Duration timeout) {
+        ByteWriter out = group == null ? new ByteWriter() : new ByteWriter().text(group);
+        return out.int64(number).int64(timeout.toNanos()).toByteArray();
     }
 
     /** Waits for a promise, which lets simulated time pass. */
-    private static <T> T await(CompletableFuture<T> promise) throws IOException {
+    static <T> T await(CompletableFuture<T> promise) throws IOException {
         try {
             return promise.get();
         } catch (ExecutionException e) {
@@ -107,10 +136,10 @@ public final class BackupReceiver extends InputStream {
 
     private void fetch() throws IOException {
         MembersReply member = session.member;
-        byte[] request = request(session.number, PIECE_TIMEOUT);
+        byte[] request = request(session.group, session.number, PIECE_TIMEOUT);
+        int kind = session.group == null ? CallKind.BACKUP : CallKind.GROUP_BACKUP;
         piece = await(calls.run(
-                PIECE_TIMEOUT,
-                () -> calls.call(member.clusterId(), member.address(), CallKind.BACKUP, request, PIECE_TIMEOUT)));
+                PIECE_TIMEOUT, () -> calls.call(member.clusterId(), member.address(), kind, request, PIECE_TIMEOUT)));
         position = 0;
         remainingBytes -= piece.length;
         // Only a short piece, which may be empty, ends the member's session.

@@ -293,8 +293,17 @@ public final class OperatorCalls {
                         : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
     }
 
+    Duration timeout() {
+        return timeout;
+    }
+
+    /** Fails unless a member of this cluster answers at the address. */
+    CompletableFuture<MembersReply> ask(String address) {
+        return run(timeout, () -> cluster.ask(address));
+    }
+
     /** Searches twice if a known cluster times out: one lost or slow reply should not fail the request. */
-    private CompletableFuture<MembersReply> find() {
+    CompletableFuture<MembersReply> find() {
         return search().exceptionallyCompose(
                         error -> cluster.id() != 0 && failedWith(CallException.Kind.DEADLINE, error)
                                 ? search()

@@ -4,6 +4,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
+import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -70,6 +71,7 @@ final class GroupHosting implements Hosting {
             Endpoint network,
             Placement placement,
             ReplicaSet replicas,
+            BackupSender backups,
             boolean joins) {}
 
     GroupHosting(
@@ -145,13 +147,14 @@ final class GroupHosting implements Hosting {
                 network,
                 placement,
                 replicas,
+                new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
     }
 
     @Override
     public CallHandler calls(CallHandler root) {
         Parts host = parts();
-        return new HostCalls(
+        CallHandler others = new HostCalls(
                 root,
                 catalogue::state,
                 host.root().node(),
@@ -159,6 +162,7 @@ final class GroupHosting implements Hosting {
                 host.replicas(),
                 host.placement(),
                 world.clock());
+        return new GroupBackups(others, host.root().node(), catalogue, host.replicas(), host.backups(), world.clock());
     }
 
     @Override
@@ -199,6 +203,7 @@ final class GroupHosting implements Hosting {
                             .close(new StopReason(
                                     StopReason.Kind.CLOSED, "its host has stopped: " + reason.text(), reason.cause())));
         } finally {
+            parts().backups().close();
             pools.close();
         }
     }

@@ -7,6 +7,7 @@ import dev.coracle.WarningSource;
 import dev.coracle.World;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.RequiringSource;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
@@ -129,7 +130,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 this::taskContext, view::members, route, settings.requestTimeout, timing.electionNanos());
         backups = new BackupSource(
                 snapshots,
-                stores::openSnapshot,
+                snapshot -> RequiringSource.of(
+                        stores.openSnapshot(snapshot), context.versions().required(), replica.required()),
                 context.identity(),
                 contacts::ownAddress,
                 timing.clock(),

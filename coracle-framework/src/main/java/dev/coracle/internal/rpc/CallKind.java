@@ -101,5 +101,11 @@ public final class CallKind {
     /** Spreads the groups' leaders over the hosts, and returns how many have moved. */
     public static final int BALANCE_LEADERS = 72;
 
+    /** Returns the catalogue of a host's groups, after a linearizable read. */
+    public static final int CATALOGUE = 75;
+
+    /** {@link #BACKUP} for the hosted group whose name precedes the request. The reply is empty if it does not run there. */
+    public static final int GROUP_BACKUP = 76;
+
     private CallKind() {}
 }

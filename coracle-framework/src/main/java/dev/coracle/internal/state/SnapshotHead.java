@@ -1,10 +1,9 @@
 package dev.coracle.internal.state;
 
-import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.raft.ConfState;
+import dev.coracle.internal.settings.Version;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -50,9 +49,25 @@ public record SnapshotHead(
         return in.getLong() == MAGIC && in.getInt() == CHECKPOINT_VERSION;
     }
 
-    /** A copy with the members of another configuration. */
-    public SnapshotHead with(ConfState configuration) {
-        return new SnapshotHead(table.withConfiguration(configuration, Ids.byId()), sessions, hash, checkpoint);
+    /** A copy with another member table. */
+    public SnapshotHead with(MemberTable members) {
+        return new SnapshotHead(members, sessions, hash, checkpoint);
+    }
+
+    /**
+     * Copies a snapshot up to the end of its member table, and raises the required version there.
+     *
+     * @return the number of bytes that were read
+     */
+    public static long copyRequiring(InputStream in, Version required, OutputStream out) throws IOException {
+        out.write(in.readNBytes(PREFIX_BYTES));
+        byte[] table = readSection("member table", in);
+        try {
+            writeSection(MemberTable.decode(table).withRequired(required).encode(), new DataOutputStream(out));
+        } catch (MalformedException e) {
+            throw new IOException("the snapshot's member table cannot be read: " + e.getMessage(), e);
+        }
+        return (long) PREFIX_BYTES + Integer.BYTES + table.length;
     }
 
     /** The version to write: the lowest that can represent this header. */

@@ -63,6 +63,8 @@ public record CertificateRoles(List<String> names, String objection) {
             CallKind.BALANCE_LEADERS,
             CallKind.SNAPSHOT,
             CallKind.BACKUP,
+            CallKind.CATALOGUE,
+            CallKind.GROUP_BACKUP,
             CallKind.DIGEST,
             CallKind.TRY_PIN,
             CallKind.TRANSFER,

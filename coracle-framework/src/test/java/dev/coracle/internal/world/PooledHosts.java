@@ -114,7 +114,9 @@ final class PooledHosts implements AutoCloseable {
             this.id = id;
             pools = new RealThreads().share("pooled" + id, System::nanoTime, errors::add);
             files = new HostStorage(
-                    new FileDisk(), directory, SharedLogOptions.of(WalOptions.DEFAULTS.withSegmentBytes(1 << 20)));
+                    new FileDisk(),
+                    directory,
+                    SharedLogOptions.of(WalOptions.DEFAULTS.withSegmentBytes(1 << 20), Long.MAX_VALUE));
             for (int group = 0; group < groups; group++) {
                 replicas.add(new Replica(this, group));
             }

@@ -73,8 +73,10 @@ public final class HostContents {
     private void readJournal() throws StorageException {
         WalVerify.Report report = WalVerify.verify(disk, layout.journal(), layout.summaries());
         List<String> lines = report.lines();
+        lines.stream().filter(line -> line.startsWith("damaged snapshot")).forEach(notes::add);
         if (!report.usable()) {
-            throw new StorageException("the journal of all groups cannot be used: " + lines.get(lines.size() - 1));
+            throw new StorageException("the journal of all groups cannot be used: "
+                    + lines.get(lines.size() - 1).replaceFirst("^damaged: ", ""));
         }
         try (WalContents journal = WalContents.read(disk, locate(layout.directory()))) {
             notes.addAll(journal.notes());

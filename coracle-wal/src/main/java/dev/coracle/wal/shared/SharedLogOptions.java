@@ -22,11 +22,6 @@ public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBy
         requirePositive("minFilingBytes", minFilingBytes);
     }
 
-    /** Like {@link #of(WalOptions, long)}, for the heap of this JVM. */
-    public static SharedLogOptions of(WalOptions journal) {
-        return of(journal, Runtime.getRuntime().maxMemory());
-    }
-
     /**
      * Returns the defaults, scaled down so that a round covers at most one segment, and the entries in memory take at
      * most an eighth of the heap.

@@ -1,0 +1,149 @@
+package dev.coracle.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.Inspector;
+import dev.coracle.RaftHost;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.node.StorageException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** The commands that read or write a host's directory. */
+@Timeout(120)
+class HostCommandsTest {
+    private static final GroupType<String, Long, Orders> ORDERS =
+            GroupType.of("orders", name -> new Orders(), Codec.utf8(), Codec.int64());
+
+    private static final class Orders implements StateMachine<String, Long> {
+        @Override
+        public Long apply(String command) {
+            return 0L;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    private String output = "";
+
+    private int run(String... arguments) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
+        int status = new CommandLine(CommandSpec.create())
+                .addSubcommand(new DescribeCommand(new Inspector<>(Codec.utf8(), order -> "order of " + order)))
+                .addSubcommand(new WalCommand())
+                .addSubcommand(new ClusterCommand())
+                .setOut(out)
+                .setErr(out)
+                .execute(arguments);
+        output = text.toString();
+        return status;
+    }
+
+    private static RaftHost start(Path directory) throws StartException, StorageException {
+        return RaftHost.builder()
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory)
+                .segmentBytes(1 << 20)
+                .requestTimeout(Duration.ofSeconds(30))
+                .shards("carts", ORDERS, 2)
+                .start();
+    }
+
+    @Test
+    void theBackupOfRunningHostsHasAllGroups(@TempDir Path root) throws Exception {
+        try (RaftHost host = start(root.resolve("host"))) {
+            assertThat(run("cluster", "backup", "--at=" + host.raftAddress(), root + "/all"))
+                    .as(output)
+                    .isZero();
+        }
+        assertThat(run("cluster", "restore", "--data-dir=" + root + "/new", root + "/all"))
+                .as(output)
+                .isZero();
+        assertThat(Inspector.groupDirectories(root.resolve("new"))).containsOnlyKeys("carts/0", "carts/1");
+    }
+
+    @Test
+    @Tag("long")
+    void theyNameTheGroupsAndTheDamagedOne(@TempDir Path root) throws Exception {
+        Path directory = root.resolve("host");
+        String at = directory.toString();
+        try (RaftHost host = start(directory)) {
+            host.client("carts/0", ORDERS).propose("tea").join();
+            // The writer waits for housekeeping, so the first of these are in a file by the end.
+            for (int i = 0; i < 12; i++) {
+                host.client("carts/1", ORDERS).propose("x".repeat(300_000)).join();
+            }
+            assertThat(run("wal", "verify", at))
+                    .as("this process has locked the files")
+                    .isEqualTo(1);
+            assertThat(output).contains("unreadable");
+        }
+        assertThat(run("cluster", "backup", "--from=" + at, root + "/stopped"))
+                .as(output)
+                .isZero();
+        assertThat(run("cluster", "restore", "--data-dir=" + root + "/new", root + "/stopped"))
+                .as(output)
+                .isZero();
+        assertThat(run("describe", "logs", "--group=carts/0", root + "/new")).isZero();
+        assertThat(output).contains("order of tea");
+        assertThat(run("wal", "verify", at)).as(output).isZero();
+        assertThat(run("describe", "metadata", at)).isZero();
+        assertThat(output).contains("a RaftHost", "carts/0: type orders", "carts/1: type orders");
+        assertThat(run("describe", "metadata", "--json", at)).isZero();
+        assertThat(output).contains("\"groups\":[\"carts/0\",\"carts/1\"]");
+        assertThat(run("describe", "logs", at)).isZero();
+        assertThat(output).contains("Declare");
+        assertThat(run("describe", "logs", "--group=carts/0", at)).isZero();
+        assertThat(output).contains("order of tea");
+        assertThat(run("describe", "logs", "--group=carts", at)).isEqualTo(2);
+        assertThat(output).contains("carts/0 to carts/1");
+        assertThat(run("wal", "dump", at)).isEqualTo(2);
+        assertThat(output).contains("describe logs --group");
+
+        try (Stream<Path> files =
+                Files.list(Inspector.groupDirectories(directory).get("carts/1"))) {
+            Path first = files.sorted().findFirst().orElseThrow();
+            byte[] bytes = Files.readAllBytes(first);
+            bytes[1_000] ^= 1;
+            Files.write(first, bytes);
+        }
+        assertThat(run("wal", "verify", at)).isEqualTo(1);
+        assertThat(output).contains("damaged: group \"carts/1\".").doesNotContain("carts/0");
+
+        for (String part : new String[] {"log", "log/wal"}) {
+            assertThat(run(
+                            "wal",
+                            "repair",
+                            "--wipe",
+                            "--yes",
+                            "--force",
+                            directory.resolve(part).toString()))
+                    .isEqualTo(1);
+            assertThat(output).contains("Name the whole directory");
+        }
+        assertThat(run("wal", "repair", "--wipe", "--yes", at)).as(output).isZero();
+        assertThat(directory.resolve("groups")).doesNotExist();
+        assertThat(root.resolve("host.wiped-1/cluster")).exists();
+    }
+}

@@ -1,0 +1,225 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.node.Agent;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.HardState;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.SharedLogOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Founds a cluster of one host from backups. Used once: add the backups, then {@link #run}. */
+public final class HostRestore {
+    private static final long GROUP = 0;
+
+    /** More than the log adds to an entry, with a hard state and a snapshot's record. */
+    private static final int SLACK_BYTES = 1 << 10;
+
+    private final World world;
+    private final Map<String, Declaration> declarations = new LinkedHashMap<>();
+
+    /** The stream of each group, in the order of reading. Groups may share a stream. */
+    private final Map<String, InputStream> streams = new LinkedHashMap<>();
+
+    public HostRestore(World world) {
+        this.world = world;
+    }
+
+    /** Adds the groups of a {@link HostBackup}, and reads its header. */
+    public void addHost(InputStream backup) throws IOException, StartException {
+        HostBackup head = HostBackup.read(backup);
+        for (Declaration declared : head.declarations()) {
+            declare(declared);
+        }
+        for (String group : head.groups()) {
+            add(group, backup);
+        }
+    }
+
+    /** Adds a single group with its {@link Backup}. */
+    public void addGroup(String name, GroupTraits traits, InputStream backup) throws StartException {
+        declare(new Declaration(name, 0, traits, 0));
+        add(name, backup);
+    }
+
+    private void declare(Declaration declared) throws StartException {
+        Declaration other = declarations.putIfAbsent(declared.name(), declared);
+        if (other != null && !other.equals(declared)) {
+            throw refused(
+                    "two backups have different groups or shards named \"" + declared.name() + "\": leave one out");
+        }
+    }
+
+    private void add(String group, InputStream backup) throws StartException {
+        if (streams.putIfAbsent(group, backup) != null) {
+            throw refused("the group \"" + group + "\" is in two backups: leave one out");
+        }
+    }
+
+    /** Writes the host's directory. Nothing starts there until its last write, the cluster file, is done. */
+    public void run(Path path) throws IOException, StartException, StorageException {
+        requireComplete();
+        Backup.Reader first = new Backup.Reader(streams.values().iterator().next());
+        BackupHead origin = first.head();
+        long id = Math.max(1, ReplicaRow.hostOf(origin.id()));
+        CatalogueCommand.Declare declare = new CatalogueCommand.Declare(
+                List.copyOf(declarations.values()), world.random().nextLong());
+        Catalogue catalogue = new Catalogue();
+        catalogue.follow(ConfState.ofVoters(id));
+        String refusal = catalogue.apply(declare);
+        if (!refusal.equals(Catalogue.ACCEPTED)) {
+            throw refused(refusal);
+        }
+
+        try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
+            directory.beginRestore();
+            Version required = Version.ofHosts(false);
+            SharedLogOptions options = SharedLogOptions.of(
+                    WalOptions.DEFAULTS, world.threads().heap().maxBytes());
+            try (HostStorage files = new HostStorage(world.disk(), path, options)) {
+                LogStore root = files.openLog(HostStorage.ROOT);
+                Writer writer = new Writer(world, path, files, root.housekeeping(), id);
+                Backup.Reader reader = first;
+                for (Map.Entry<String, InputStream> next : streams.entrySet()) {
+                    GroupRow row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
+                    try {
+                        Version needed =
+                                writer.restore(row, reader == null ? new Backup.Reader(next.getValue()) : reader);
+                        required = required.max(new Version(needed.level(), false, needed.application()));
+                    } catch (IOException e) {
+                        throw new IOException("group \"" + row.name() + "\" cannot be restored: " + e, e);
+                    }
+                    reader = null;
+                }
+                Bytes details = MemberContext.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
+                EntryId last = writer.found(root, new EntryId(0, 0), details, required);
+                byte[] command = Envelope.wrap(CatalogueCommand.CODEC.encode(declare));
+                writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
+                root.syncCommit();
+            }
+            long clusterId = ClusterIds.restored(world.random().nextLong());
+            directory.setAwaitsVote(false);
+            directory.setFounder(false);
+            directory.setClusterFile(origin.restoredFile(clusterId, origin.clusterName(), id, Kinds.HOST)
+                    .withFloor(required));
+        }
+    }
+
+    private void requireComplete() throws StartException {
+        if (streams.isEmpty()) {
+            throw refused("the backups hold no group");
+        }
+        for (Declaration declared : declarations.values()) {
+            List<String> missing = new ArrayList<>(declared.groupNames());
+            missing.removeAll(streams.keySet());
+            if (!missing.isEmpty()) {
+                throw refused("the backups lack " + missing.size() + " of the " + declared.shards() + " shards of \""
+                        + declared.name() + "\", such as \"" + missing.get(0)
+                        + "\". A set must be complete: add a backup"
+                        + " of those shards");
+            }
+        }
+    }
+
+    private static StartException refused(String reason) {
+        return new StartException(StartException.Kind.CONTRADICTION, reason);
+    }
+
+    /** Writes the logs of the host with an id, which is also its member id in each group. */
+    private record Writer(World world, Path path, HostStorage files, Agent housekeeping, long id) {
+        /** Writes a group's replica, and returns the version that its backup requires. */
+        Version restore(GroupRow row, Backup.Reader reader) throws IOException, StartException, StorageException {
+            long key = row.replicas().get(0).key();
+            GroupTraits traits = row.traits();
+            LogStore log = files.openLog(key);
+            SnapshotStore snapshots =
+                    CheckpointStore.forStreams(new Checkpoints(world.disk(), files.snapshotFiles(key)));
+            makeRoom(log, 0);
+            RestoredLog restored =
+                    RestoredLog.fill(reader, id, this::alone, snapshots, log, entry -> commit(log, entry));
+            String kind = reader.head().kind();
+            if (!Kinds.match(traits.kind(), kind)) {
+                throw refused("\"" + row.name() + "\": the backup is of " + Kinds.describe(kind) + ", but the type \""
+                        + traits.type() + "\" runs " + Kinds.describe(traits.kind()));
+            }
+            if (restored.required().onDisk() && !traits.onDisk()) {
+                throw refused(
+                        "\"" + row.name() + "\": the backup is of a state machine on disk, but that of the type \""
+                                + traits.type() + "\" is on the heap");
+            }
+            found(log, restored.last(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+            return restored.required();
+        }
+
+        /** Forgets the removed members too: the new catalogue gives out their ids again, and they could never be added. */
+        private MemberTable alone(MemberTable old) {
+            MemberTable empty = new MemberTable(Ids.byId(), Ids.sorted(List.of()), 1, old.required());
+            return empty.withConfiguration(ConfState.ofVoters(id), Ids.byId());
+        }
+
+        /** Begins the new cluster's first term, with this host as the only voter. Returns the last entry. */
+        EntryId found(LogStore log, EntryId last, Bytes details, Version required) throws StorageException {
+            // The old cluster may have reached terms that the backup never saw, but not one for each millisecond.
+            long term = Math.max(last.term() + 1, world.timeMillis());
+            ConfChangeV2 change = new ConfChangeV2(
+                    ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, id)), details);
+            byte[] addition = NativeFormat.INSTANCE.changes().encode(change);
+            commit(log, new Entry(term, last.index() + 1, EntryType.CONF_CHANGE_V2, addition));
+            byte[] requirement = new Envelope.RequireVersion(required).encode();
+            commit(log, new Entry(term, last.index() + 2, EntryType.NORMAL, requirement));
+            return new EntryId(term, last.index() + 2);
+        }
+
+        /** Appends an entry as committed, so that housekeeping can move it out of memory. */
+        void commit(LogStore log, Entry entry) throws StorageException {
+            makeRoom(log, entry.encodedSize());
+            log.append(GROUP, new HardState(entry.term(), 0, entry.index()), List.of(entry));
+        }
+
+        private void makeRoom(LogStore log, long bytes) throws StorageException {
+            while (!log.makeRoom(GROUP, bytes + SLACK_BYTES)) {
+                if (housekeeping.doWork(world.clock().nanoTime()) == 0) {
+                    throw new StorageException(
+                            "the disk of " + path + " is full, or cannot be written: make room, and restore again");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * What a backup has put into an empty log.
+ *
+ * @param last the last entry, or the snapshot
+ * @param required the version that the backup requires
+ */
+public record RestoredLog(EntryId last, Version required) {
+    private static final long GROUP = 0;
+
+    /**
+     * Writes what a backup holds. Its members are left out, from the first entry on: they may run, and would be called.
+     *
+     * @param id the only member of the snapshot
+     * @param members derives the snapshot's member table from the backup's
+     * @param entries appends each entry to the log
+     */
+    public static RestoredLog fill(
+            Backup.Reader reader,
+            long id,
+            UnaryOperator<MemberTable> members,
+            SnapshotStore snapshots,
+            LogStore log,
+            Backup.EntrySink entries)
+            throws IOException, StorageException {
+        EntryId start = reader.head().snapshot().id();
+        SnapshotMetadata snapshot = new SnapshotMetadata(start.index(), start.term(), ConfState.ofVoters(id));
+        Version[] required = {Version.NONE};
+        if (snapshot.index() > 0) {
+            try (SnapshotStore.Sink sink = snapshots.create(GROUP, snapshot)) {
+                InputStream data = reader.data();
+                SnapshotHead head = SnapshotHead.read(data);
+                required[0] = head.table().required();
+                head.with(members.apply(head.table())).write(sink.data());
+                data.transferTo(sink.data());
+                sink.commit();
+            }
+            log.appendSnapshot(GROUP, snapshot);
+            log.append(GROUP, new HardState(snapshot.term(), 0, snapshot.index()), List.of());
+        }
+        long[] term = {snapshot.term()};
+        reader.readEntries(entry -> {
+            term[0] = entry.term();
+            boolean change = entry.type() != EntryType.NORMAL;
+            Entry kept = change ? new Entry(entry.term(), entry.index(), EntryType.NORMAL, null) : entry;
+            entries.accept(kept);
+            required[0] = required[0].max(Envelope.RequireVersion.in(kept.data()));
+        });
+        return new RestoredLog(new EntryId(term[0], reader.head().lastIndex()), required[0]);
+    }
+}
