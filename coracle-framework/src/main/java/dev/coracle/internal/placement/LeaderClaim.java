@@ -78,7 +78,7 @@ final class LeaderClaim {
         if (!busy && mayClaim(local)) {
             busy = true;
             long delayNanos = (SETTLE_TIMEOUTS * timing.electionNanos()) << Math.min(failures, MAX_DOUBLINGS);
-            worker.schedule(() -> claim(local), delayNanos);
+            worker.schedule(() -> claim(local, currentOrder), delayNanos);
         }
     }
 
@@ -91,7 +91,13 @@ final class LeaderClaim {
                         .contains(local.node().id());
     }
 
-    private void claim(TaskContext local) {
+    private void claim(TaskContext local, List<Long> settledOrder) {
+        if (!settledOrder.equals(order)) {
+            // Wait again, until the claims that other hosts have made by the earlier order have ended.
+            busy = false;
+            check(local, order);
+            return;
+        }
         long id = local.node().id();
         long leader = local.node().view().leader();
         if (leader == id) {
@@ -103,16 +109,18 @@ final class LeaderClaim {
             return;
         }
         Reply<Boolean> reply = Replies.of(
-                moved -> worker.execute(() -> end(local, moved ? MAX_DECLINES : 1)),
-                failure -> worker.execute(() -> end(local, 0)));
+                moved -> worker.execute(() -> end(local, settledOrder, moved ? MAX_DECLINES : 1)),
+                failure -> worker.execute(() -> end(local, settledOrder, 0)));
         long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos();
         new LeaderMove(local, route, List.of(id), deadlineNanos, reply).begin();
     }
 
-    private void end(TaskContext local, int usedTries) {
+    private void end(TaskContext local, List<Long> claimedOrder, int usedTries) {
         busy = false;
-        triesLeft = Math.max(0, triesLeft - usedTries);
-        failures++;
+        if (claimedOrder.equals(order)) {
+            triesLeft = Math.max(0, triesLeft - usedTries);
+            failures++;
+        }
         check(local, order);
     }
 }
