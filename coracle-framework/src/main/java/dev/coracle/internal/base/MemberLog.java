@@ -19,6 +19,15 @@ public record MemberLog(String group) {
         }
     }
 
+    /** Logs a delay that the member's status shows too. One slow host causes it in all groups at once. */
+    public void delay(String text) {
+        if (group.isEmpty()) {
+            LOG.warn("{}", text);
+        } else {
+            event("{}", text);
+        }
+    }
+
     public void error(String format, Object... arguments) {
         LOG.error(group.isEmpty() ? format : named(format), arguments);
     }

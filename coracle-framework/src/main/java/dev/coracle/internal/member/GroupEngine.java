@@ -252,6 +252,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 resources.timing,
                 context.storage(),
                 context.contacts(),
+                resources.log,
                 delayNanos);
     }
 

@@ -3,7 +3,7 @@ package dev.coracle.internal.membership;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.GroupStorage;
@@ -24,8 +24,6 @@ import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Promotes a joiner to voter. It joins as a learner, which does not affect the quorum, and requests promotion once it
@@ -33,8 +31,6 @@ import org.slf4j.LoggerFactory;
  * promotion is stored on disk.
  */
 public final class Promotion {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final Route route;
@@ -43,6 +39,7 @@ public final class Promotion {
     private final Timing timing;
     private final GroupStorage storage;
     private final GroupContacts contacts;
+    private final MemberLog log;
     private final AtomicBoolean requestPending = new AtomicBoolean();
     private final CompletableFuture<Done> promoted = new CompletableFuture<>();
 
@@ -61,6 +58,7 @@ public final class Promotion {
             Timing timing,
             GroupStorage storage,
             GroupContacts contacts,
+            MemberLog log,
             long delayNanos) {
         this.node = node;
         this.replica = replica;
@@ -70,6 +68,7 @@ public final class Promotion {
         this.timing = timing;
         this.storage = storage;
         this.contacts = contacts;
+        this.log = log;
         this.delayNanos = delayNanos;
     }
 
@@ -137,7 +136,7 @@ public final class Promotion {
                     !GroupContacts.withoutSilence(failure.text()).equals(GroupContacts.withoutSilence(reason));
             reason = failure.text();
             if (changed && isWaiting() && !node.hasStopped()) {
-                LOG.warn("{}", warning());
+                log.delay(warning());
             }
             if (reason.contains(MajorityCheck.WAITS_FOR_OTHERS)) {
                 promoted.complete(Done.DONE);
