@@ -20,6 +20,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +139,7 @@ class SingleHostTest {
 
         assertThatThrownBy(() -> hosts.alone(2).start()).hasMessageContaining("the cluster there runs an application");
         assertThatThrownBy(() -> single(1).start()).hasMessageContaining("the cluster there runs a RaftHost");
+        assertThatThrownBy(() -> StoppedMember.open(hosts.directory(1))).hasMessageContaining("is a RaftHost");
     }
 
     private RaftBuilder<Long, Long, Sum> single(int number) {
@@ -202,6 +204,26 @@ class SingleHostTest {
     }
 
     @Test
+    void aQueryGetsTheCallersTimeAndNotThatOfOneTry() throws Exception {
+        GroupType<Long, Long, Sum> patient = GroupType.of(
+                "patient",
+                group -> new Sum() {
+                    @Override
+                    public CompletableFuture<Long> queryAsync(Long question, Duration patience) {
+                        return CompletableFuture.completedFuture(patience.toMinutes());
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        RaftHost host = restart(builder -> builder.group("orders", patient));
+
+        assertThat(host.client("orders", patient)
+                        .poll(0L, Duration.ofMinutes(50))
+                        .join())
+                .isGreaterThan(30);
+    }
+
+    @Test
     void applyMayNotWaitForAnotherGroup() throws Exception {
         GroupType<Long, Long, Sum> waiting = GroupType.of(
                 "waiting",
@@ -225,6 +247,7 @@ class SingleHostTest {
     }
 
     @Test
+    @Tag("long")
     void aReplicaWithoutItsFilesDoesNotReturnEmpty() throws Exception {
         UnaryOperator<RaftHostBuilder> groups =
                 builder -> builder.segmentBytes(16 << 10).shards("carts", SUM, 2);

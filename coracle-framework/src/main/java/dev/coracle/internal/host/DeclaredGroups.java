@@ -1,6 +1,7 @@
 package dev.coracle.internal.host;
 
 import dev.coracle.StartException;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
@@ -14,16 +15,22 @@ import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A host's declarations, checked against one machine of each. That machine serves the first start of its group. */
 final class DeclaredGroups {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private final Declarations declarations;
     private final BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica;
     private final List<Declaration> entries = new ArrayList<>();
@@ -31,6 +38,9 @@ final class DeclaredGroups {
 
     /** The settings that have each type's codecs, by the name of the type. */
     private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
+
+    /** The types of which {@link #planFor} has warned. The root group's worker only. */
+    private final Set<String> missingTypes = new HashSet<>();
 
     /** @param newReplica creates a replica's settings from its type and its group's name */
     DeclaredGroups(Declarations declarations, BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica) {
@@ -80,12 +90,18 @@ final class DeclaredGroups {
     /** Plans a group that only other hosts declare; null if no declared group has its type. */
     @Nullable
     GroupPlan planFor(GroupRow row) {
-        return declarations.all().stream()
-                .map(Declarations.Declared::type)
-                .filter(type -> type.name().equals(row.traits().type()))
-                .findFirst()
-                .map(type -> plan(type, row.name()))
-                .orElse(null);
+        for (Declarations.Declared declared : declarations.all()) {
+            if (declared.type().name().equals(row.traits().type())) {
+                return plan(declared.type(), row.name());
+            }
+        }
+        if (missingTypes.add(row.traits().type())) {
+            LOG.warn(
+                    "this host has no type \"{}\", so it does not run \"{}\" or other groups of that type",
+                    row.traits().type(),
+                    row.name());
+        }
+        return null;
     }
 
     /** Why a declaration contradicts the catalogue; null if none does. */

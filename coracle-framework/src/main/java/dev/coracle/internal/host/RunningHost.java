@@ -31,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Starts a host with its groups, and serves the requests that concern more than one of them. Thread-safe. */
 public final class RunningHost {
@@ -169,7 +171,9 @@ public final class RunningHost {
         } else if (missing.isEmpty()) {
             reply.done(Done.DONE);
         } else if (leftNanos <= 0) {
-            reply.failed(Replies.failure(Failure.Kind.NO_LEADER, missing.get()));
+            String text = Stream.concat(missing.stream(), placement.warnings().stream())
+                    .collect(Collectors.joining("; "));
+            reply.failed(Replies.failure(Failure.Kind.NO_LEADER, text));
         } else {
             resources.timer.schedule(
                     () -> awaitLeaders(deadlineNanos, reply),

@@ -7,9 +7,11 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.OverrunWatchdog;
 import dev.coracle.internal.request.RemoteReply;
 import dev.coracle.internal.request.RequestOrigin;
@@ -87,17 +89,23 @@ final class HostRoute extends Route implements RequestOrigin {
             sendElsewhere(attempt, leftNanos);
         } else if (kind == CallKind.QUERY || kind == CallKind.REQUIRE_VERSION || local.settings().service != null) {
             // A client's task of these kinds cannot be performed as it is, and a service must check each command.
-            LocalCall call = new LocalCall(attempt, attempt.tryDeadlineNanos());
-            overruns().enter(call);
-            local.calls()
-                    .handle(
-                            RawNode.NONE,
-                            kind,
-                            TaskCodec.request(attempt.task(), true, Attempt.forwardedTimeout(leftNanos)),
-                            call);
+            callLocally(local.calls(), attempt, leftNanos);
         } else {
             local.route().send(attempt, leftNanos);
         }
+    }
+
+    /**
+     * A query gets all the time that is left: a leader at which a shorter try ran out would report an overload, which ends the
+     * request. Only this side ends the try, and not for a query that the machine may hold back.
+     */
+    private void callLocally(GroupCalls calls, Attempt<?> attempt, long tryNanos) {
+        LeaderTask<?> task = attempt.task();
+        long leftNanos = task.isReadOnly() ? attempt.deadlineNanos() - nanoTime() : tryNanos;
+        LocalCall call = new LocalCall(attempt, task.mayWait() ? attempt.deadlineNanos() : attempt.tryDeadlineNanos());
+        overruns().enter(call);
+        calls.handle(
+                RawNode.NONE, task.kind(), TaskCodec.request(task, true, Attempt.forwardedTimeout(leftNanos)), call);
     }
 
     private void sendElsewhere(Attempt<?> attempt, long leftNanos) {

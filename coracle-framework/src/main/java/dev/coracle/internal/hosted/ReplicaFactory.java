@@ -6,6 +6,8 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.future.CallbackDispatcher;
@@ -23,6 +25,7 @@ import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.ForeignLeaders;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
@@ -40,9 +43,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Assembles and starts replicas from what the host lends them. Thread-safe. */
 public final class ReplicaFactory {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private final Settings<?, ?, ?> host;
     private final GroupContext root;
     private final VersionGate rootGate;
@@ -108,6 +115,18 @@ public final class ReplicaFactory {
                 threads,
                 reserved ? newCallbacks(threads) : sharedCallbacks,
                 new ApplicationQueue(threads.dependents(), timer));
+    }
+
+    /** Warns of skipped entries that name no recorded group. A joining host may still learn of theirs. */
+    void warnOfStraySkips(CatalogueState state) {
+        for (EntryName entry : host.skippedEntries) {
+            if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
+                LOG.warn(
+                        "{}: {} names no group that this host has recorded; compare it with the error",
+                        host.name("skipEntry"),
+                        entry);
+            }
+        }
     }
 
     /** Starts a replica without waiting for it. If that fails, the result is stopping, and has the reason. */

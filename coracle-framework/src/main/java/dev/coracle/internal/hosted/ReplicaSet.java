@@ -2,6 +2,7 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.StopReason;
 import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.local.NodeSlot;
@@ -17,9 +18,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The slots of all groups that a host declares or that its catalogue records. Thread-safe. */
 public final class ReplicaSet {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private final NodeSlot root;
     private final ReplicaFactory factory;
     private final HostFiles files;
@@ -61,6 +66,7 @@ public final class ReplicaSet {
         if (!following) {
             following = true;
             files.storeShapes();
+            factory.warnOfStraySkips(state);
             files.dropAllBut(state.groupsOn(root.id()).stream()
                     .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
                     .collect(Collectors.toSet()));
@@ -74,7 +80,8 @@ public final class ReplicaSet {
 
     /** Reports the declared groups that do not exist as stopped. */
     public void refuseMissing(String reason) {
-        slots.values().stream().filter(slot -> slot.row() == null).forEach(slot -> slot.refuse(reason, null));
+        LOG.error("the declared groups cannot be created: {}", reason);
+        slots.values().forEach(slot -> slot.refuseIfMissing(reason));
     }
 
     /** Null if the group is neither declared nor recorded. */

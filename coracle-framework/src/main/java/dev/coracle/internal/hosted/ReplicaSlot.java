@@ -73,6 +73,10 @@ public final class ReplicaSlot {
         if (old != null && (wanted == null || wanted.key() != old.key()) && !maybeDrop(old)) {
             return;
         }
+        if (old == null) {
+            // The refusal to create the group is outdated.
+            refusal = null;
+        }
         placed = wanted;
         if (wanted != null && started == null && refusal == null) {
             start(current, wanted);
@@ -128,8 +132,17 @@ public final class ReplicaSlot {
         }
     }
 
-    /** Records why the replica does not start. */
-    void refuse(String reason, @Nullable Throwable cause) {
+    /** Records why the group will not be created, unless it exists. */
+    void refuseIfMissing(String reason) {
+        worker.execute(() -> {
+            if (row == null) {
+                refusal = reason;
+            }
+        });
+    }
+
+    /** Records and logs why the replica does not start. */
+    private void refuse(String reason, @Nullable Throwable cause) {
         refusal = reason;
         new MemberLog(name).error("its replica does not start: {}", reason, cause);
     }
