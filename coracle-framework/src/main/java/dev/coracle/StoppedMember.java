@@ -186,7 +186,8 @@ public final class StoppedMember implements AutoCloseable {
                 required = fill(log, streams(world, snapshots), reader);
             }
             BackupHead head = reader.head();
-            ClusterFile file = head.restoredFile(newClusterId(world), head.clusterName(), head.id(), head.kind())
+            ClusterFile file = RestoredLog.clusterFile(
+                            head, newClusterId(world), head.clusterName(), head.id(), head.kind())
                     .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 StoppedMember member = new StoppedMember(world, directory, file, snapshots, log);

@@ -1,17 +1,12 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.settings.Version;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
-import java.util.List;
 
 /**
  * The header of a {@link Backup}.
@@ -56,25 +51,6 @@ public record BackupHead(
     public BackupHead withKind(String newKind) {
         return new BackupHead(
                 timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind);
-    }
-
-    /** The cluster file for a member at this backup's address, alone in a new cluster. */
-    public ClusterFile restoredFile(long clusterId, String name, long member, String runs) {
-        return new ClusterFile(
-                        Dialect.NATIVE,
-                        clusterId,
-                        name,
-                        member,
-                        incarnation,
-                        ClusterFile.State.MEMBER,
-                        address,
-                        List.of(),
-                        Ids.byId(),
-                        Ids.byId(),
-                        ClusterFile.Past.NONE,
-                        Version.NONE,
-                        runs)
-                .inNewCluster(clusterId);
     }
 
     byte[] encode() {

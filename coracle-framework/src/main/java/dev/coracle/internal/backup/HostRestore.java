@@ -137,7 +137,7 @@ public final class HostRestore {
             long clusterId = ClusterIds.restored(world.random().nextLong());
             directory.setAwaitsVote(false);
             directory.setFounder(false);
-            directory.setClusterFile(origin.restoredFile(clusterId, origin.clusterName(), id, Kinds.HOST)
+            directory.setClusterFile(RestoredLog.clusterFile(origin, clusterId, origin.clusterName(), id, Kinds.HOST)
                     .withFloor(required));
         }
     }

@@ -1,5 +1,8 @@
 package dev.coracle.internal.backup;
 
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberTable;
@@ -66,5 +69,24 @@ public record RestoredLog(EntryId last, Version required) {
             required[0] = required[0].max(Envelope.RequireVersion.in(kept.data()));
         });
         return new RestoredLog(new EntryId(term[0], reader.head().lastIndex()), required[0]);
+    }
+
+    /** The cluster file for a member at a backup's address, alone in a new cluster. */
+    public static ClusterFile clusterFile(BackupHead head, long clusterId, String name, long member, String runs) {
+        return new ClusterFile(
+                        Dialect.NATIVE,
+                        clusterId,
+                        name,
+                        member,
+                        head.incarnation(),
+                        ClusterFile.State.MEMBER,
+                        head.address(),
+                        List.of(),
+                        Ids.byId(),
+                        Ids.byId(),
+                        ClusterFile.Past.NONE,
+                        Version.NONE,
+                        runs)
+                .inNewCluster(clusterId);
     }
 }
