@@ -129,6 +129,9 @@ class HostedStoreTest {
             assertThatThrownBy(() -> Store.builder().on(host))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("call group(Store.GROUP, Store.TYPE)");
+            try (Store connected = Hosts.patient().connect(client -> client.addresses(host.raftAddress()))) {
+                assertThatThrownBy(connected::status).hasMessageContaining("there is no group \"store\"");
+            }
         }
     }
 
