@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.HostStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
@@ -33,7 +34,7 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
     /** A host is up whatever its replicas do. Those that have stopped are warnings. */
     static MemberHealth of(RaftHost host) {
         MemberHealth health = of(Long.toUnsignedString(host.id()), host.stopped(), host::memberStatus);
-        List<String> warnings = host.status().groups().stream()
+        List<String> warnings = groupsOf(host).stream()
                 .filter(group -> group.state() == GroupStatus.State.STOPPED)
                 .limit(MAX_WARNINGS)
                 .map(group -> "the replica of " + group.name() + " has stopped: "
@@ -45,6 +46,14 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
         Map<String, Object> details = new HashMap<>(health.details());
         details.put("warnings", warnings);
         return new MemberHealth(health.isUp(), details);
+    }
+
+    /** None if the host hangs, which its own status shows. */
+    private static List<GroupStatus> groupsOf(RaftHost host) {
+        return host.statusAsync()
+                .thenApply(HostStatus::groups)
+                .completeOnTimeout(List.of(), PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
     }
 
     private static MemberHealth of(

@@ -33,12 +33,12 @@ class StatusEndpoint {
             "this process is no member of a store; open the status page of a member\n");
 
     private final @Nullable StatusPage ofApplication;
-    private final @Nullable StatusPage ofStore;
+    private final @Nullable StorePage store;
     private final boolean readOnly;
 
     StatusEndpoint(@Nullable StatusPage ofApplication, @Nullable StorePage store, Environment environment) {
         this.ofApplication = ofApplication;
-        this.ofStore = store == null ? null : store.create();
+        this.store = store;
         // Exposing "*" must not be enough to let visitors remove members or free locks.
         readOnly = !"unrestricted".equalsIgnoreCase(environment.getProperty("management.endpoint.coracle.access"));
     }
@@ -69,9 +69,13 @@ class StatusEndpoint {
         return answer("POST", path, parts, headers);
     }
 
+    private @Nullable StatusPage ofStore() {
+        return store == null ? null : store.current();
+    }
+
     private CompletableFuture<ResponseEntity<byte[]>> answer(
             String method, String path, Map<String, String> parts, HttpHeaders headers) {
-        StatusPage page = ofApplication == null || parts.containsKey("store") ? ofStore : ofApplication;
+        StatusPage page = ofApplication == null || parts.containsKey("store") ? ofStore() : ofApplication;
         CompletableFuture<Response> answer = page == null
                 ? CompletableFuture.completedFuture(NO_MEMBER)
                 : (readOnly ? page.readOnly() : page).answer(method, path, headers::getFirst);

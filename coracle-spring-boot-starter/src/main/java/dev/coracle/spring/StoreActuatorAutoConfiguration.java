@@ -2,12 +2,16 @@ package dev.coracle.spring;
 
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.StopReason;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
+import dev.coracle.metrics.StatusPage;
 import dev.coracle.metrics.StoreMetrics;
 import dev.coracle.metrics.StoreStatusPage;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
@@ -64,12 +68,26 @@ class StoreActuatorAutoConfiguration {
     static class Page {
         @Bean
         StorePage coracleStorePage(Store store, ObjectProvider<StoreObserver> observer) {
-            return () -> store.member().isEmpty()
-                    ? null
-                    : StoreStatusPage.of(
-                            store,
-                            observer.getIfUnique(() -> new StoreObserver(new MemberObserver()))
-                                    .observer());
+            MemberObserver member = observer.getIfUnique(() -> new StoreObserver(new MemberObserver()))
+                    .observer();
+            return new StorePage() {
+                private @Nullable StatusPage page;
+
+                /** Tells the starts of a host's replica apart. */
+                private @Nullable CompletableFuture<StopReason> shown;
+
+                @Override
+                public synchronized @Nullable StatusPage current() {
+                    store.member()
+                            .map(Raft::stopped)
+                            .filter(stopped -> !stopped.equals(shown))
+                            .ifPresent(stopped -> {
+                                page = StoreStatusPage.of(store, member);
+                                shown = stopped;
+                            });
+                    return page;
+                }
+            };
         }
 
         @Bean

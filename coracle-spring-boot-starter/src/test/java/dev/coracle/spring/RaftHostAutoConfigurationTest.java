@@ -11,6 +11,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
 import dev.coracle.store.Store;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -115,6 +116,7 @@ class RaftHostAutoConfigurationTest {
                 .withPropertyValues(HOST)
                 .withPropertyValues(
                         "coracle.store.enabled=true",
+                        "management.endpoints.web.exposure.include=health,coracle",
                         "management.endpoint.health.probes.enabled=true",
                         "management.endpoint.health.show-details=always")
                 .run(context -> {
@@ -136,6 +138,17 @@ class RaftHostAutoConfigurationTest {
                             .isEqualTo(200);
                     assertThat(ActuatorTest.get(web, "/health/coracle").getContentAsString())
                             .contains("UP", "the replica of application has stopped");
+
+                    started.awaitLeaders(Duration.ofSeconds(30)).join();
+                    for (int start = 0; start < 2; start++) {
+                        started.restart(Store.GROUP).join();
+                        assertThat(context.getBean(Store.class).counter("a").add(1))
+                                .isEqualTo(start + 1);
+                        assertThat(ActuatorTest.get(web, "/coracle/store/cluster.json")
+                                        .getStatus())
+                                .isEqualTo(200);
+                        started.replica(Store.GROUP, Store.TYPE).orElseThrow().close();
+                    }
 
                     started.close();
                     assertThat(ActuatorTest.get(web, "/health/readiness").getStatus())
