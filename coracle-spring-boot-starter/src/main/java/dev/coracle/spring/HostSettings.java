@@ -85,7 +85,7 @@ final class HostSettings {
     }
 
     /** Returns the type with the settings for snapshots. */
-    static <C, R, S extends StateMachine<C, R>> GroupType<C, R, S> withSnapshots(
+    static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withSnapshots(
             GroupType<C, R, S> type, RaftProperties given) {
         GroupType<C, R, S> result = with(type, given.snapshotEntries(), GroupType::snapshotEntries);
         result = with(result, given.snapshotBytes(), (before, size) -> before.snapshotBytes(size.toBytes()));
@@ -94,7 +94,7 @@ final class HostSettings {
     }
 
     /** Returns the type with all settings of the application's state machine. */
-    static <C, R, S extends StateMachine<C, R>> GroupType<C, R, S> ofApplication(
+    static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofApplication(
             GroupType<C, R, S> type, RaftProperties given) {
         Group group = Group.APPLICATION;
         GroupType<C, R, S> result =

@@ -49,10 +49,11 @@ class HostedStoreTest {
 
             BlockingQueue<Event> events = new LinkedBlockingQueue<>();
             long from = store.status().revision() + 1;
-            try (Watch unused = store.keys().watch(Span.prefix("map:m/"), from, events::addAll)) {
+            try (Watch watch = store.keys().watch(Span.prefix("map:m/"), from, events::addAll)) {
                 store.map("m", Codec.utf8()).put("k", "v", Duration.ofMillis(100));
                 assertThat(events.take().isDeletion()).isFalse();
                 assertThat(events.take().isDeletion()).isTrue();
+                assertThat(watch.ended()).isNotDone();
             }
             try (Hold hold = store.lock("billing").acquire()) {
                 assertThat(store.locks().free("billing", hold.token() + 1).join())
