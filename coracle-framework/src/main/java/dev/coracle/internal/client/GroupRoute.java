@@ -44,6 +44,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
 
     private volatile @Nullable Place place;
 
+    private volatile int shards;
     private volatile String noLeaderReason = "no host has located it yet";
 
     GroupRoute(
@@ -69,8 +70,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
 
     /** The size of the group's set of shards; 0 if it is in none, or has not been located. */
     int shards() {
-        Place known = place;
-        return known == null ? 0 : known.location.shards();
+        return shards;
     }
 
     /** The hosts with replicas, with their ids as hosts; empty until the group has been located. */
@@ -174,6 +174,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
                     return;
                 }
                 Place before = place;
+                shards = location.shards();
                 place = new Place(rootId, location);
                 boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != hosts.leader();
                 if (newLeader) {
