@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The reply to {@link CallKind#HOST_STATUS}. Later versions may add bytes after each group and at the end. */
+/** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group and at the end. */
 public final class HostStatusCall {
     /** By their numbers on the wire. Only append to this list. */
     private static final List<GroupStatus.State> STATES =
