@@ -1,5 +1,6 @@
 package dev.coracle.internal.base;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +29,7 @@ public record MemberLog(String group) {
         }
     }
 
-    public void error(String format, Object... arguments) {
+    public void error(String format, @Nullable Object... arguments) {
         LOG.error(group.isEmpty() ? format : named(format), arguments);
     }
 

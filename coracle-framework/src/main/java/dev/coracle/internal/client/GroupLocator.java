@@ -46,7 +46,7 @@ final class GroupLocator {
 
     /** Takes the outcome of one lookup for one group, on the worker. */
     interface Lookup {
-        /** @param rootId the id of the cluster of hosts that has replied */
+        /** The cluster of hosts with the id {@code rootId} has the group. */
         void found(long rootId, GroupLocations.Location location);
 
         /** The group did not exist when the lookup began. */
@@ -89,12 +89,8 @@ final class GroupLocator {
     }
 
     private void tick() {
-        for (HostTarget target : targets) {
-            target.tick();
-            if (!target.equals(host(target.id)) && target.isIdle()) {
-                targets.remove(target);
-            }
-        }
+        targets.forEach(HostTarget::tick);
+        targets.removeIf(target -> !target.equals(host(target.id)) && target.isIdle());
         lookUpIfDue();
     }
 

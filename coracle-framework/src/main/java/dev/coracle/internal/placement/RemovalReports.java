@@ -11,7 +11,7 @@ import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.node.Reply;
 import java.util.List;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 
 /** Tells the catalogue which replicas their groups have removed. One command at a time carries the reports of all groups. */
@@ -21,7 +21,7 @@ final class RemovalReports {
     private final Timing timing;
 
     /** The keys whose report is not known to be committed. Worker only, like {@link #sending}. */
-    private final SortedSet<Long> keys = new TreeSet<>();
+    private final Set<Long> keys = new TreeSet<>();
 
     private boolean sending;
 

@@ -44,6 +44,8 @@ public final class GrowingPool extends AgentPool {
     private final int baseThreads;
     private final int maxThreads;
     private final long keepAliveNanos;
+
+    @SuppressWarnings("UnnecessaryLambda") // Created in advance, since it may be needed when the heap is full.
     private final Consumer<Throwable> warn = cause -> LOGGER.warn("a pool of threads failed, and tries again", cause);
 
     /** All workers, including one that is being started. Guarded by the lock, like all fields below. */

@@ -100,7 +100,7 @@ final class CallQueue {
         for (Lane lane : List.copyOf(turns)) {
             for (int left = lane.calls.size(); left > 0; left--) {
                 if (lane.calls.element().isDone()) {
-                    removeFirst(lane);
+                    Call unused = removeFirst(lane);
                 } else {
                     lane.calls.add(lane.calls.remove());
                 }

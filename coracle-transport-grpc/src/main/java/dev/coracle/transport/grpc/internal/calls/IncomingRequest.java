@@ -44,7 +44,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
 
     /** Compares a group's share with what is free on the port. */
     interface Shares {
-        /** @param reserved whether the request may use the capacity reserved for members */
+        /** Takes room for a request. A {@code reserved} one may use the capacity that is kept for members. */
         boolean maybeTake(RequestShare share, int bytes, boolean reserved);
     }
 
