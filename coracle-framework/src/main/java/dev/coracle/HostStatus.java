@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -35,6 +36,22 @@ public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) 
     /** How many of the groups that this host leads would lose their majority with one more voter. */
     public int toleratingNoFailure() {
         return count(group -> group.toleratedFailures() == 0);
+    }
+
+    /**
+     * The groups that need attention most: those without a known leader, stopped ones, those that tolerate no failure, and then
+     * those with the most entries to apply.
+     *
+     * @param limit the greatest number of groups; not negative
+     */
+    public List<GroupStatus> worst(int limit) {
+        return groups.stream()
+                .sorted(Comparator.comparing((GroupStatus group) -> group.leader() != 0)
+                        .thenComparing(group -> group.state() != GroupStatus.State.STOPPED)
+                        .thenComparing(group -> group.toleratedFailures() != 0)
+                        .thenComparingLong(group -> group.applied() - group.commit()))
+                .limit(limit)
+                .toList();
     }
 
     private int count(Predicate<GroupStatus> condition) {

@@ -13,11 +13,13 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,6 +165,37 @@ public final class RaftHost implements AutoCloseable {
     /** The status of this host as a member of the cluster of hosts: readiness, warnings, disk and heap. */
     public CompletableFuture<RaftStatus> memberStatus() {
         return root.statusAsync();
+    }
+
+    /** What each host reports as a member of the cluster of hosts, as {@link Raft#reports}. */
+    public CompletableFuture<List<MemberReport>> reports() {
+        return root.reports();
+    }
+
+    /** The names of the declared and the recorded groups, each with the name of its type. Does not wait. */
+    public Map<String, String> groups() {
+        return host.replicas().slots().stream()
+                .collect(Collectors.toUnmodifiableMap(ReplicaSlot::name, ReplicaSlot::type));
+    }
+
+    /**
+     * This host's replica of a group of any type, for monitoring and administration; empty unless it runs.
+     *
+     * @throws IllegalArgumentException if the group is neither declared nor recorded
+     */
+    public Optional<Raft<?, ?, ?>> replica(String name) {
+        GroupEngine<?, ?, ?> engine = slot(name).running();
+        return engine == null ? Optional.empty() : Optional.of(new Raft<>(engine, true));
+    }
+
+    /** When this host's certificate or one of its signers expires, as {@link Raft#certificateExpiry}. */
+    public Optional<Instant> certificateExpiry() {
+        return root.certificateExpiry();
+    }
+
+    /** The version of the application on this host, as {@link Raft#applicationVersion}. */
+    public int applicationVersion() {
+        return root.applicationVersion();
     }
 
     /** Spreads the leaders evenly over the hosts that keep up; gives how many have moved. Starts and joins do this by themselves. */

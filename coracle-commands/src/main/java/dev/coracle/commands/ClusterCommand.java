@@ -1,7 +1,6 @@
 package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
-import dev.coracle.ClusterKind;
 import dev.coracle.HostClient;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
@@ -45,6 +44,8 @@ import picocli.CommandLine.Spec;
             ClusterOperations.Status.class,
             ClusterOperations.Watch.class,
             ClusterOperations.Members.class,
+            GroupOperations.Groups.class,
+            GroupOperations.Balance.class,
             ClusterOperations.Add.class,
             ClusterOperations.Replace.class,
             ClusterOperations.Remove.class,
@@ -165,7 +166,7 @@ public final class ClusterCommand implements Runnable {
                     client.backup(out);
                 } catch (IOException e) {
                     // Hosts refuse that request, before anything is written.
-                    if (!client.kind().map(ClusterKind::toString).orElse("").equals("host")) {
+                    if (!RunningCluster.areHosts(client)) {
                         throw e;
                     }
                     try (HostClient hosts = options.openHosts(addresses)) {

@@ -191,7 +191,7 @@ final class ClusterOperations {
         }
     }
 
-    private static ObjectNode describe(Member member, ObjectNode json) {
+    static ObjectNode describe(Member member, ObjectNode json) {
         return json.put("id", Long.toUnsignedString(member.id()))
                 .put("address", member.address())
                 .put("role", member.role().name().toLowerCase(Locale.ROOT));
@@ -268,6 +268,7 @@ final class ClusterOperations {
 
         @Override
         int run(ClusterClient client, PrintWriter out) {
+            RunningCluster.refuseHosts(client, "snapshot");
             long index = RunningCluster.await(client.snapshot(RunningCluster.member(client, id)));
             out.printf("%s has a snapshot at %d%n", ClusterTable.name(id), index);
             return 0;
@@ -329,6 +330,10 @@ final class ClusterOperations {
         out.printf("    %s.join=%s%n", prefix, String.join(",", addresses));
         if (replaces != null) {
             out.printf("    %s.replaces=%s%n", prefix, replaces);
+        }
+        if (RunningCluster.areHosts(client)) {
+            out.println("It must declare the same groups as the other hosts.");
+            return;
         }
         out.printf(
                 "and as coracle %s with%n",

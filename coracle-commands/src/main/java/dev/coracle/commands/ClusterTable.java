@@ -22,10 +22,15 @@ final class ClusterTable {
         List<List<String>> rows = new ArrayList<>();
         rows.add(HEAD);
         reports.forEach(report -> rows.add(row(report, commit)));
-        int[] widths = new int[HEAD.size()];
+        return align(rows);
+    }
+
+    /** Pads the cells of some rows, of which the first is the head. */
+    static List<String> align(List<List<String>> rows) {
+        int[] widths = new int[rows.get(0).size()];
         rows.forEach(row -> {
             // What stands at the end of a shorter row may reach over the columns that it does not have.
-            int cells = row.size() == HEAD.size() ? row.size() : row.size() - 1;
+            int cells = row.size() == widths.length ? row.size() : row.size() - 1;
             for (int i = 0; i < cells; i++) {
                 widths[i] = Math.max(widths[i], row.get(i).length());
             }

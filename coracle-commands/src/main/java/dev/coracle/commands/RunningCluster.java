@@ -1,6 +1,8 @@
 package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
+import dev.coracle.HostClient;
 import dev.coracle.Member;
 import java.io.IOException;
 import java.util.List;
@@ -33,7 +35,34 @@ final class RunningCluster {
         try (ClusterClient cluster = client.open(addresses)) {
             return task.run(cluster);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(String.valueOf(e.getMessage()).replaceFirst("^address: ", "--at: "), e);
+            throw namingTheOption(e);
+        }
+    }
+
+    HostClient openHosts() throws IOException {
+        try {
+            return client.openHosts(addresses);
+        } catch (IllegalArgumentException e) {
+            throw namingTheOption(e);
+        }
+    }
+
+    private static IllegalArgumentException namingTheOption(IllegalArgumentException e) {
+        return new IllegalArgumentException(
+                String.valueOf(e.getMessage()).replaceFirst("^address(es)?: ", "--at: "), e);
+    }
+
+    /** Whether the members, which must have answered before, are hosts. */
+    static boolean areHosts(ClusterClient cluster) {
+        return cluster.kind().map(ClusterKind::toString).orElse("").equals("host");
+    }
+
+    /** Refuses a command that on hosts would reach only the list of groups, and none of the application's data. */
+    static void refuseHosts(ClusterClient cluster, String method) {
+        await(cluster.members());
+        if (areHosts(cluster)) {
+            throw new CommandFailedException("these are hosts, and each of their groups has a state of its own: call "
+                    + method + "() on a group's RaftHost.replica");
         }
     }
 

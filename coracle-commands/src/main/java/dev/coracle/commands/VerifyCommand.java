@@ -27,6 +27,7 @@ final class VerifyCommand extends ClusterOperations.Operation {
         if (timeout.toSeconds() < 1) {
             throw new IllegalArgumentException("--timeout: " + timeout.toMillis() + "ms must be at least 1s");
         }
+        RunningCluster.refuseHosts(client, "verify");
         Verification result = RunningCluster.await(client.verify(timeout));
         result.digests().forEach((id, digest) -> out.println(ClusterTable.name(id) + "  " + digest));
         if (!result.problems().isEmpty()) {

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
+import dev.coracle.GroupType;
 import dev.coracle.Inspector;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
+import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +70,65 @@ class MountedCommandsTest {
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(directory)
                 .segmentBytes(1 << 20);
+    }
+
+    @Test
+    @Tag("long")
+    void theGroupsOfHostsAreListedWorstFirst(@TempDir Path directory) throws Exception {
+        GroupType<String, Long, Orders> type = GroupType.of(
+                "orders",
+                group -> {
+                    if (group.equals("shop/51")) {
+                        throw new IllegalStateException("no\u001b[2J\nroom");
+                    }
+                    return new Orders();
+                },
+                Codec.utf8(),
+                Codec.int64());
+        try (RaftHost host = RaftHost.builder()
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory)
+                .segmentBytes(4 << 20)
+                .shards("shop", type, 52)
+                .start()) {
+            host.awaitLeaders(Duration.ofSeconds(50)).join();
+            String at = "--at=" + host.raftAddress();
+            assertThat(run("cluster", "groups", at)).isEqualTo(1);
+            assertThat(output)
+                    .containsPattern("leader +51 +0 +1 +\\d+")
+                    .containsPattern("PROBLEM\\Rshop/51 +orders +stopped +none")
+                    .contains("groups: 52; the 50 worst", "a replica that does not run: 1", "no\\u001b[2J")
+                    .doesNotContain("\u001b");
+            assertThat(output.lines().filter(line -> line.startsWith("shop/"))).hasSize(50);
+            assertThat(run("cluster", "groups", "shop/7", at)).isZero();
+            assertThat(output).containsPattern("1 +orders +running +1 ");
+            assertThat(run("cluster", "groups", "shop/7", "--json", at)).isZero();
+            assertThat(output).contains("\"replicas\":[{\"host\":\"1\",\"name\":\"shop/7\"");
+            assertThat(run("cluster", "groups", "shop", at)).isEqualTo(1);
+            assertThat(output).contains("there is no group \"shop\"");
+            assertThat(run("cluster", "groups", "--at=nowhere")).isEqualTo(2);
+            assertThat(output).startsWith("--at: ");
+            assertThat(run("cluster", "balance", at)).as(() -> output).isZero();
+            assertThat(output).contains("leaders moved: 0");
+
+            assertThat(run("cluster", "status", at)).isEqualTo(1);
+            assertThat(output).contains("its replica of \"shop/51\" has stopped");
+            assertThat(run("cluster", "add", at)).isZero();
+            assertThat(output).contains("the same groups").doesNotContain("memstore");
+            assertThat(run("cluster", "transfer", "1", at)).isZero();
+            assertThat(run("cluster", "verify", at)).isEqualTo(1);
+            assertThat(output).contains("these are hosts");
+            assertThat(run("cluster", "snapshot", "1", at)).isEqualTo(1);
+            assertThat(output).contains("these are hosts");
+        }
+    }
+
+    @Test
+    void aSingleMemberHasNoGroups(@TempDir Path directory) throws Exception {
+        try (var member = member(directory).start()) {
+            assertThat(run("cluster", "groups", "--at=" + member.raftAddress())).isEqualTo(1);
+            assertThat(output).contains("RaftHost");
+        }
     }
 
     @Test

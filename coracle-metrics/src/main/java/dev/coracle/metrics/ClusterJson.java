@@ -1,5 +1,6 @@
 package dev.coracle.metrics;
 
+import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
 import java.util.Arrays;
@@ -7,19 +8,24 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Formats the status page's data. Ids and terms are strings, because JavaScript's numbers have too few bits. */
 final class ClusterJson {
     private ClusterJson() {}
 
-    /** @param store the figures of the store, as JSON */
+    /**
+     * @param store the figures of the store, as JSON
+     * @param host null unless the member is a host
+     */
     static String of(
             String cluster,
             long self,
             boolean readOnly,
             List<MemberReport> reports,
             RecentHistory history,
-            String store) {
+            String store,
+            @Nullable HostStatus host) {
         ClusterHealth health = new ClusterHealth(reports);
         RecentHistory.Load load = history.load();
         List<SnapshotTransfer> transfers =
@@ -27,11 +33,12 @@ final class ClusterJson {
         return "{\"self\":" + quoted(Long.toUnsignedString(self))
                 + ",\"cluster\":" + quoted(cluster)
                 + ",\"readOnly\":" + readOnly
-                + ",\"verdict\":" + verdict(health.verdict())
+                + ",\"verdict\":" + verdict(host == null ? health.verdict() : GroupsJson.judge(health.verdict(), host))
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterJson::transfer)
                 + ",\"store\":" + store
+                + ",\"groups\":" + (host == null ? "null" : GroupsJson.of(host))
                 + ",\"entriesPerSecond\":" + Arrays.toString(load.entries())
                 + ",\"commitMicros\":" + Arrays.toString(load.commitMicros())
                 + ",\"events\":" + array(history.events(), ClusterJson::event) + "}";

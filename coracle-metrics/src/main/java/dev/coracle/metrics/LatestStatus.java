@@ -1,8 +1,8 @@
 package dev.coracle.metrics;
 
-import dev.coracle.Raft;
 import dev.coracle.RaftStatus;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -12,25 +12,25 @@ final class LatestStatus {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** A loop that takes longer hangs, or its process does. */
-    private static final long PATIENCE_MILLIS = 1_000;
+    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Raft<?, ?, ?> raft;
+    private final Monitored member;
     private @Nullable RaftStatus latest;
     private @Nullable RaftStatus lastKnown;
     private long askedNanos = System.nanoTime() - FRESH_NANOS;
 
-    LatestStatus(Raft<?, ?, ?> raft) {
-        this.raft = raft;
+    LatestStatus(Monitored member) {
+        this.member = member;
     }
 
     /** The member's status; null if the member has stopped or does not answer within a second. */
     synchronized @Nullable RaftStatus get() {
         if (System.nanoTime() - askedNanos >= FRESH_NANOS) {
-            latest = ask();
+            latest = await(member.status().get(), PATIENCE_NANOS);
             lastKnown = latest == null ? lastKnown : latest;
             askedNanos = System.nanoTime();
         }
-        return raft.stopped().isDone() ? null : latest;
+        return member.hasStopped() ? null : latest;
     }
 
     /** The current status, or the last known one if there is none now: counters must not go back. */
@@ -44,9 +44,10 @@ final class LatestStatus {
         return Math.max(0, status.activity().leaderCommit() - status.applied());
     }
 
-    private @Nullable RaftStatus ask() {
+    /** Null if the answer is a failure, or late. */
+    static @Nullable RaftStatus await(Future<RaftStatus> answer, long nanos) {
         try {
-            return raft.statusAsync().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+            return answer.get(nanos, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
             return null;
         } catch (InterruptedException e) {

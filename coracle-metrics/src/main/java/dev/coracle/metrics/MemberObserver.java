@@ -1,7 +1,6 @@
 package dev.coracle.metrics;
 
 import dev.coracle.Member;
-import dev.coracle.Raft;
 import dev.coracle.RaftListener;
 import dev.coracle.node.StorageObserver;
 import java.util.List;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hears how long a member takes for its work and who leads, and passes that on: to {@link RaftMetrics}, and to the JDK's
  * Flight Recorder, whose events are {@code dev.coracle.Election}, {@code dev.coracle.SlowSync} and {@code
- * dev.coracle.SlowApply}. The last two are for what took 100 ms or longer. One observer serves one member:
+ * dev.coracle.SlowApply}. The last two are for what took 100 ms or longer. One observer serves one member or one host:
  *
  * <pre>{@code
  * MemberObserver observer = new MemberObserver();
@@ -45,14 +44,25 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     private final Map<Long, AtomicLong> unsentSnapshots = new ConcurrentHashMap<>();
     private final Map<Long, AtomicLong> receivedSnapshots = new ConcurrentHashMap<>();
 
+    /** On a host, all replicas report here. The low 32 bits of their peers' ids are the ids of the hosts. */
+    private volatile boolean onHost;
+
     /** An observer for a member that is about to start. */
     public MemberObserver() {}
 
+    void observeHost() {
+        onHost = true;
+    }
+
+    private long memberOf(long peer) {
+        return onHost ? peer & 0xFFFF_FFFFL : peer;
+    }
+
     /** From now on, these get what is heard of the member. */
-    synchronized void add(WorkMeters work, PeerMeters peers, Raft<?, ?, ?> raft) {
+    synchronized void add(WorkMeters work, PeerMeters peers, Monitored member) {
         workMeters.add(work);
         peerMeters.add(peers);
-        peers.show(raft.members());
+        peers.show(member.members().get());
     }
 
     /** Ends what {@link #add} has begun for a member's peers. */
@@ -120,13 +130,13 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     @Override
     public void onReplicated(long to, long nanos) {
         for (PeerMeters each : peerMeters) {
-            each.replicated(to, nanos);
+            each.replicated(memberOf(to), nanos);
         }
     }
 
     @Override
     public void onSendFailed(long to) {
-        peerMeters.forEach(peers -> peers.sendFailed(to));
+        peerMeters.forEach(peers -> peers.sendFailed(memberOf(to)));
     }
 
     @Override
@@ -137,7 +147,8 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     }
 
     @Override
-    public void onSnapshotSent(long to, boolean failed) {
+    public void onSnapshotSent(long peer, boolean failed) {
+        long to = memberOf(peer);
         increment(failed ? unsentSnapshots : sentSnapshots, to);
         history.happened(
                 failed ? Severity.WARNING : Severity.INFO,
@@ -145,14 +156,18 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     }
 
     @Override
-    public void onSnapshotReceived(long from) {
+    public void onSnapshotReceived(long peer) {
+        long from = memberOf(peer);
         increment(receivedSnapshots, from);
         history.happened("a snapshot came from node " + Long.toUnsignedString(from));
     }
 
     @Override
     public void onPeerSilent(long peer, boolean silent) {
-        memberEvents.observed(peer, silent);
+        // A silent replica says nothing about its host, whose state the page learns from the reports.
+        if (!onHost) {
+            memberEvents.observed(peer, silent);
+        }
     }
 
     @Override

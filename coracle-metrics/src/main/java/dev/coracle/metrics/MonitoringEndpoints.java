@@ -1,6 +1,7 @@
 package dev.coracle.metrics;
 
 import dev.coracle.Raft;
+import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import java.util.List;
 import java.util.Objects;
@@ -53,7 +54,7 @@ public final class MonitoringEndpoints {
      */
     public record Response(int status, String contentType, String body) {}
 
-    private final Raft<?, ?, ?> raft;
+    private final Monitored member;
     private final Supplier<String> metrics;
     private final long maxLag;
     private final LatestStatus status;
@@ -75,13 +76,27 @@ public final class MonitoringEndpoints {
      * @throws IllegalArgumentException if {@code maxLag} is negative
      */
     public MonitoringEndpoints(Raft<?, ?, ?> raft, Supplier<String> metrics, long maxLag) {
+        this(Monitored.of(Objects.requireNonNull(raft, "raft")), metrics, maxLag);
+    }
+
+    /**
+     * Endpoints of a host, which is live and ready as a member of the cluster of hosts. A stopped replica changes neither, because
+     * the other groups still serve.
+     *
+     * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
+     */
+    public MonitoringEndpoints(RaftHost host, Supplier<String> metrics) {
+        this(Monitored.of(Objects.requireNonNull(host, "host")), metrics, Long.MAX_VALUE);
+    }
+
+    private MonitoringEndpoints(Monitored member, Supplier<String> metrics, long maxLag) {
         if (maxLag < 0) {
             throw new IllegalArgumentException("maxLag: " + maxLag + " must not be negative");
         }
-        this.raft = Objects.requireNonNull(raft, "raft");
+        this.member = member;
         this.metrics = Objects.requireNonNull(metrics, "metrics");
         this.maxLag = maxLag;
-        this.status = new LatestStatus(raft);
+        this.status = new LatestStatus(member);
     }
 
     /** Answers a {@code GET} request; with 404 if {@code path} is none of {@link #PATHS}. Any thread may call. */
@@ -95,15 +110,18 @@ public final class MonitoringEndpoints {
     }
 
     private Response live() {
-        return raft.stopped().isDone()
-                ? text(503, "the member has stopped: " + raft.stopped().join().text())
+        return member.hasStopped()
+                ? text(
+                        503,
+                        "the member has stopped: "
+                                + member.stopped().get().join().text())
                 : text(200, "the member runs");
     }
 
     private Response ready() {
         RaftStatus now = status.get();
         if (now == null) {
-            return raft.stopped().isDone() ? live() : text(503, "the member does not take part yet, or hangs");
+            return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
         }
         if (now.leader() == 0) {
             return text(503, "the member knows no leader");

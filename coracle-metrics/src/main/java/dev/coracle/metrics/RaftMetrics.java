@@ -2,6 +2,7 @@ package dev.coracle.metrics;
 
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
+import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -13,10 +14,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Metrics of a member. Those that etcd has, too, have its names, such as {@code
+ * Metrics of a member or a host. Those that etcd has, too, have its names, such as {@code
  * etcd_server_has_leader} and {@code etcd_disk_wal_fsync_duration_seconds}. The others begin with {@code coracle}. Each one's
  * description says what an operator learns from it. What happened before {@link #bindTo} is not in the times.
  *
@@ -25,7 +27,8 @@ import java.util.function.ToDoubleFunction;
  * }</pre>
  */
 public final class RaftMetrics implements MeterBinder, AutoCloseable {
-    private final Raft<?, ?, ?> raft;
+    private final Monitored member;
+    private final Consumer<MeterRegistry> groupMeters;
     private final MemberObserver observer;
     private final Tags tags;
     private final LatestStatus status;
@@ -47,10 +50,37 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
      * @param tags for all meters, the same keys for each member
      */
     public RaftMetrics(Raft<?, ?, ?> raft, MemberObserver observer, Iterable<Tag> tags) {
-        this.raft = raft;
+        this.member = Monitored.of(raft);
         this.observer = observer;
         this.tags = Tags.of(tags);
-        this.status = new LatestStatus(raft);
+        this.status = new LatestStatus(member);
+        this.groupMeters = registry -> bindGroup(raft, registry);
+    }
+
+    /**
+     * Metrics of a host. Those of logs and elections are summed for each type of groups, with the tag {@code type}, and gauges count
+     * the groups by their state. The others describe the host as a member of the cluster of hosts.
+     *
+     * @param observer the one that {@code host} was built with
+     */
+    public RaftMetrics(RaftHost host, MemberObserver observer) {
+        this(host, observer, List.of());
+    }
+
+    /**
+     * Metrics of a host that can be told from those of other hosts or members in the same registry.
+     *
+     * @param observer the one that {@code host} was built with
+     * @param tags for all meters; where a meter has a type, it replaces the value of a tag {@code type}
+     */
+    public RaftMetrics(RaftHost host, MemberObserver observer, Iterable<Tag> tags) {
+        this.member = Monitored.of(host);
+        this.observer = observer;
+        this.tags = Tags.of(tags);
+        this.status = new LatestStatus(member);
+        TypeMeters types = new TypeMeters(host, this.tags);
+        this.groupMeters = registry -> types.bindTo(registry, registrations);
+        observer.observeHost();
     }
 
     @Override
@@ -67,59 +97,35 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 now -> now.leader() == now.id() ? 1 : 0,
                 0,
                 registry);
-        counter(
-                "etcd.server.leader.changes.seen",
-                "New leaders that this member has seen. Frequent changes mean that the network, a disk or a pause of the JVM"
-                        + " is slower than an election timeout.",
-                last -> last.activity().leaderChanges(),
-                registry);
-        counter(
-                "coracle.elections",
-                "Elections that this member has called. A member that calls one after the other does not hear the leader.",
-                last -> last.activity().elections(),
-                registry);
 
-        counter(
-                "etcd.server.proposals.committed",
-                "The highest index that this member knows to be committed. Its rate is the load of the cluster.",
-                RaftStatus::commit,
-                registry);
-        counter(
-                "etcd.server.proposals.applied",
-                "The highest index that the state machine has applied. If this index stays behind the commits, the state"
-                        + " machine is too slow.",
-                RaftStatus::applied,
-                registry);
-        gauge(
-                "coracle.lag.entries",
-                "Committed entries that this member has not applied, as far as the leader has told. Stale reads miss them.",
-                LatestStatus::lag,
-                Double.NaN,
-                registry);
-        gauge(
-                "coracle.log.entries",
-                "Entries since the newest snapshot, which a restart has to apply.",
-                now -> now.lastIndex() - now.snapshotIndex(),
-                Double.NaN,
-                registry);
-
-        gauge(
-                "etcd.server.proposals.pending",
-                "Commands in the leader's log that are not committed. Commands pile up when the other members or the disks"
-                        + " are slower than the clients.",
-                now -> now.activity().pendingProposals(),
-                Double.NaN,
-                registry);
-        gauge(
-                "coracle.open.request.bytes",
-                "The size of the requests under way. At maxPendingBytes the member refuses further requests as overloaded.",
-                now -> now.activity().openRequestBytes(),
-                Double.NaN,
-                registry);
         gauge(
                 "coracle.outstanding.writes",
                 "Writes that wait for the disk of the log. A number that does not fall means that the disk hangs.",
                 now -> now.activity().outstandingWrites(),
+                Double.NaN,
+                registry);
+        groupMeters.accept(registry);
+        bindVitals(registry);
+        bindVersions(registry);
+
+        PeerMeters peers = new PeerMeters(member.id().getAsLong(), status, observer, registry, tags);
+        observer.add(new WorkMeters(registry, tags), peers, member);
+        registrations.add(() -> observer.remove(peers));
+    }
+
+    /** The meters of a single member. */
+    private void bindGroup(Raft<?, ?, ?> raft, MeterRegistry registry) {
+        for (GroupMeter meter : GroupMeter.ALL) {
+            if (meter.isCounter()) {
+                counter(meter.name(), meter.description(), meter.value(), registry);
+            } else {
+                gauge(meter.name(), meter.description(), meter.value(), Double.NaN, registry);
+            }
+        }
+        gauge(
+                "coracle.open.request.bytes",
+                "The size of the requests under way. At maxPendingBytes the member refuses further requests as overloaded.",
+                now -> now.activity().openRequestBytes(),
                 Double.NaN,
                 registry);
         for (RaftException.Kind kind : RaftException.Kind.values()) {
@@ -139,12 +145,18 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 last -> last.activity().failedReads(),
                 registry);
 
-        bindVitals(registry);
-        bindVersions(registry);
-
-        PeerMeters peers = new PeerMeters(raft.id(), status, observer, registry, tags);
-        observer.add(new WorkMeters(registry, tags), peers, raft);
-        registrations.add(() -> observer.remove(peers));
+        gauge(
+                "coracle.application.version.lowest",
+                "The lowest application version among the members. Commands of a higher one are refused.",
+                now -> raft.lowestApplicationVersion(),
+                Double.NaN,
+                registry);
+        gauge(
+                "coracle.application.version.required",
+                "The application version that the cluster's data needs. A member cannot be rolled back below it.",
+                now -> raft.requiredApplicationVersion(),
+                Double.NaN,
+                registry);
     }
 
     private void bindVitals(MeterRegistry registry) {
@@ -161,12 +173,6 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 Double.NaN,
                 registry);
         gauge(
-                "coracle.oldest.unapplied.age.seconds",
-                "How long the oldest committed entry has been waiting to be applied. It grows while the state machine hangs.",
-                now -> now.activity().vitals().unappliedAge().toMillis() / 1e3,
-                Double.NaN,
-                registry);
-        gauge(
                 "coracle.disk.free.bytes",
                 "The free space on the disk of the log.",
                 now -> ifKnown(now.activity().vitals().usableBytes()),
@@ -175,8 +181,10 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         gauge(
                 "coracle.certificate.expiry.timestamp.seconds",
                 "When this member's certificate or one of its signers expires, in seconds since 1970.",
-                now -> ifKnown(
-                        raft.certificateExpiry().map(Instant::getEpochSecond).orElse(-1L)),
+                now -> ifKnown(member.certificateExpiry()
+                        .get()
+                        .map(Instant::getEpochSecond)
+                        .orElse(-1L)),
                 Double.NaN,
                 registry);
     }
@@ -197,20 +205,10 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                                 "Always 1. The tags have this member's versions of Coracle and of the application.")
                         .tags(tags)
                         .tag("framework.version", version.orElse("unknown"))
-                        .tag("application.version", Integer.toString(raft.applicationVersion()))
+                        .tag(
+                                "application.version",
+                                Integer.toString(member.applicationVersion().getAsInt()))
                         .register(registry));
-        gauge(
-                "coracle.application.version.lowest",
-                "The lowest application version among the members. Commands of a higher one are refused.",
-                now -> raft.lowestApplicationVersion(),
-                Double.NaN,
-                registry);
-        gauge(
-                "coracle.application.version.required",
-                "The application version that the cluster's data needs. A member cannot be rolled back below it.",
-                now -> raft.requiredApplicationVersion(),
-                Double.NaN,
-                registry);
     }
 
     /** @param otherwise the value when the member has stopped, or does not answer */

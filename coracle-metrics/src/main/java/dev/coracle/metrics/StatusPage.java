@@ -1,8 +1,10 @@
 package dev.coracle.metrics;
 
+import dev.coracle.HostStatus;
 import dev.coracle.MemberChanges;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
+import dev.coracle.RaftHost;
 import dev.coracle.metrics.MonitoringEndpoints.Response;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *     promote}, {@code demote}, {@code remove}</td></tr>
  * </table>
  *
+ * <p>The page of a host also shows its groups. Its actions are {@code remove} and {@code POST /cluster/{id}/balance} with the
+ * host's own id, and {@code GET /groups/{name}} gives one group as JSON.
+ *
  * <p>{@link StoreStatusPage} makes the page of a store, which also shows its locks.
  *
  * <p>The page authenticates nobody: who may see it may act. Serve it where the port of the members would be served.
@@ -40,14 +45,26 @@ public final class StatusPage {
     /** The path of the data. */
     public static final String DATA = "/cluster.json";
 
+    private static final String GROUPS = "/groups/";
+    private static final String JSON = "application/json";
     private static final String HTML = "text/html; charset=utf-8";
     private static final Pattern ACTION = Pattern.compile("/cluster/(\\d{1,20})/([a-z]+)");
 
     private static final String DOCUMENT = resource("status-page.html")
             .replace("/* status-page.css */", resource("status-page.css"))
-            .replace("/* status-page.js */", resource("status-page.js") + resource("status-page-store.js"));
+            .replace(
+                    "/* status-page.js */",
+                    resource("status-page.js") + resource("status-page-store.js") + resource("status-page-groups.js"));
 
-    private final Raft<?, ?, ?> raft;
+    private interface Actions {
+        /** Starts an action on a member, or returns null if there is no such action. */
+        @Nullable
+        CompletableFuture<?> start(String action, long id);
+    }
+
+    private final Monitored member;
+    private final Actions actions;
+    private final @Nullable RaftHost host;
     private final MemberObserver observer;
     private final @Nullable PageSection store;
     private final boolean readOnly;
@@ -57,8 +74,34 @@ public final class StatusPage {
         this(raft, observer, null, false);
     }
 
+    /**
+     * The page of a host: all hosts, and the groups as this one sees them.
+     *
+     * @param observer the one that {@code host} was built with
+     */
+    public StatusPage(RaftHost host, MemberObserver observer) {
+        this(host, observer, null);
+    }
+
+    StatusPage(RaftHost host, MemberObserver observer, @Nullable PageSection store) {
+        this(Monitored.of(host), (action, id) -> act(host, action, id), host, observer, store, false);
+        observer.observeHost();
+    }
+
     StatusPage(Raft<?, ?, ?> raft, MemberObserver observer, @Nullable PageSection store, boolean readOnly) {
-        this.raft = raft;
+        this(Monitored.of(raft), (action, id) -> act(raft, action, id), null, observer, store, readOnly);
+    }
+
+    private StatusPage(
+            Monitored member,
+            Actions actions,
+            @Nullable RaftHost host,
+            MemberObserver observer,
+            @Nullable PageSection store,
+            boolean readOnly) {
+        this.member = member;
+        this.actions = actions;
+        this.host = host;
         this.observer = observer;
         this.store = store;
         this.readOnly = readOnly;
@@ -77,7 +120,7 @@ public final class StatusPage {
 
     /** The same page without buttons. It refuses all actions with status 403. */
     public StatusPage readOnly() {
-        return new StatusPage(raft, observer, store, true);
+        return new StatusPage(member, actions, host, observer, store, true);
     }
 
     /**
@@ -103,6 +146,9 @@ public final class StatusPage {
         if (path.equals(PAGE)) {
             return CompletableFuture.completedFuture(new Response(200, HTML, DOCUMENT));
         }
+        if (host != null && path.startsWith(GROUPS)) {
+            return group(host, path.substring(GROUPS.length()));
+        }
         return path.equals(DATA) ? data() : orNotFound(store == null ? null : store.get(path), path);
     }
 
@@ -110,9 +156,22 @@ public final class StatusPage {
         return answer == null ? CompletableFuture.completedFuture(text(404, "there is no " + path)) : answer;
     }
 
+    private static CompletableFuture<Response> group(RaftHost host, String name) {
+        return host.statusAsync()
+                .thenApply(status -> status.groups().stream()
+                        .filter(group -> group.name().equals(name))
+                        .findFirst()
+                        .map(group -> new Response(200, JSON, GroupsJson.group(group)))
+                        .orElseGet(() -> text(404, "there is no such group; the name of a shard is like carts/7")));
+    }
+
     private CompletableFuture<Response> data() {
+        return host == null ? data(null) : host.statusAsync().thenCompose(this::data);
+    }
+
+    private CompletableFuture<Response> data(@Nullable HostStatus groups) {
         long changesBefore = observer.memberEvents.changes();
-        return raft.reports().handle((reports, failure) -> {
+        return member.reports().get().handle((reports, failure) -> {
             if (failure != null) {
                 return failed(failure);
             }
@@ -120,8 +179,15 @@ public final class StatusPage {
             String figures = store == null ? "null" : store.summary();
             return new Response(
                     200,
-                    "application/json",
-                    ClusterJson.of(raft.clusterName(), raft.id(), readOnly, reports, observer.history, figures));
+                    JSON,
+                    ClusterJson.of(
+                            member.clusterName().get(),
+                            member.id().getAsLong(),
+                            readOnly,
+                            reports,
+                            observer.history,
+                            figures,
+                            groups));
         });
     }
 
@@ -145,7 +211,7 @@ public final class StatusPage {
         CompletableFuture<?> done = null;
         if (matcher.matches()) {
             try {
-                done = act(matcher.group(2), Long.parseUnsignedLong(matcher.group(1)));
+                done = actions.start(matcher.group(2), Long.parseUnsignedLong(matcher.group(1)));
             } catch (NumberFormatException e) {
                 // No id has more than 64 bits.
             }
@@ -155,7 +221,15 @@ public final class StatusPage {
                 : done.handle((result, failure) -> failure == null ? text(200, "done") : failed(failure));
     }
 
-    private @Nullable CompletableFuture<?> act(String action, long id) {
+    private static @Nullable CompletableFuture<?> act(RaftHost host, String action, long id) {
+        return switch (action) {
+            case "remove" -> host.remove(id);
+            case "balance" -> id == host.id() ? host.balanceLeaders() : null;
+            default -> null;
+        };
+    }
+
+    private static @Nullable CompletableFuture<?> act(Raft<?, ?, ?> raft, String action, long id) {
         return switch (action) {
             case "transfer" -> raft.transferLeadership(id);
             case "promote" -> raft.change(MemberChanges.none().promote(id));

@@ -1,6 +1,7 @@
 package dev.coracle.metrics;
 
 import dev.coracle.Raft;
+import dev.coracle.RaftHost;
 import dev.coracle.store.Store;
 
 /**
@@ -37,5 +38,14 @@ public final class StoreStatusPage {
                 .orElseThrow(() -> new IllegalArgumentException(
                         "store: it has connected to members, and only a member has a status page"));
         return new StatusPage(member, observer, new StoreSection(store, observer.history), false);
+    }
+
+    /**
+     * The page of a host, with the store that is one of its groups.
+     *
+     * @param observer the one that {@code host} was built with
+     */
+    public static StatusPage of(Store store, RaftHost host, MemberObserver observer) {
+        return new StatusPage(host, observer, new StoreSection(store, observer.history));
     }
 }

@@ -12,6 +12,7 @@ const QUESTIONS = {
   promote: id => `Make node ${id} a voter?`,
   demote: id => `Make node ${id} a learner, which does not vote?`,
   snapshot: id => `Take a snapshot of node ${id} now?`,
+  balance: () => 'Spread the leaders of the groups evenly over the hosts?',
   remove: id => `Remove node ${id} from the cluster? It cannot return with its data.`,
 };
 
@@ -121,6 +122,7 @@ function render() {
     showMember(card, member, stale);
     showButtons(card, member);
   });
+  showGroups();
   showStore();
   setRows(find('#events'), '#event', data.events, event => event.time + event.text, showEvent);
   showChart(find('#entries'), data.entriesPerSecond, 'No entries in the last five minutes');
@@ -169,7 +171,7 @@ function showButtons(card, member) {
   };
   find('.actions', card).hidden = data.readOnly;
   for (const button of card.querySelectorAll('button')) {
-    button.hidden = !offered[button.name];
+    button.hidden = !offered[button.name] || (Boolean(data.groups) && button.name !== 'remove');
     button.disabled = Boolean(failure);
     button.ariaLabel = `${button.textContent}, node ${member.id}`;
     button.onclick = () => act(member.id, button, find('output', card));

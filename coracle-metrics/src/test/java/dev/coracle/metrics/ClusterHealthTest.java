@@ -82,7 +82,13 @@ class ClusterHealthTest {
     @Test
     void thePageGetsTheProgressOfTransfers() {
         assertThat(ClusterJson.of(
-                        "default", 2, false, List.of(report(1, "sends"), report(2, "ok")), new RecentHistory(), "null"))
+                        "default",
+                        2,
+                        false,
+                        List.of(report(1, "sends"), report(2, "ok")),
+                        new RecentHistory(),
+                        "null",
+                        null))
                 .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");
     }
 

@@ -3,16 +3,20 @@ package dev.coracle.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Member;
+import dev.coracle.RaftHost;
 import dev.coracle.junit.StoreExtension;
 import dev.coracle.store.Store;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 class MetricsReferenceTest {
     private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+)(?<!_max) (\\w+)$");
@@ -30,17 +34,39 @@ class MetricsReferenceTest {
         new StoreMetrics(store).bindTo(registry);
         observer.onMembersChanged(List.of(Member.voter(2, "127.0.0.1:2")));
 
-        String scrape = registry.scrape();
-        List<String> registered = TYPE.matcher(scrape)
+        assertThat(documented(page()[0])).containsExactlyInAnyOrderElementsOf(registered(registry.scrape()));
+    }
+
+    @Test
+    void theLastSectionListsWhatDiffersOnAHost(@TempDir Path directory) throws Exception {
+        MemberObserver observer = new MemberObserver();
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        try (RaftHost host = HostMonitoringTest.start(directory, observer)) {
+            new RaftMetrics(host, observer).bindTo(registry);
+            List<String> registered = new ArrayList<>(registered(registry.scrape()));
+            registered.removeAll(documented(page()[0]));
+            assertThat(documented(page()[1])).containsExactlyInAnyOrderElementsOf(registered);
+        }
+    }
+
+    /** The text before the section on hosts, and that section. */
+    private static String[] page() throws IOException {
+        return Files.readString(Path.of("../docs/reference/metrics.md")).split("## Hosts", 2);
+    }
+
+    private static List<String> registered(String scrape) {
+        return TYPE.matcher(scrape)
                 .results()
                 .map(type -> type.group(1) + " " + type.group(2) + " " + labels(type.group(1), scrape))
                 .toList();
-        List<String> documented = ROW.matcher(Files.readString(Path.of("../docs/reference/metrics.md")))
+    }
+
+    private static List<String> documented(String text) {
+        return ROW.matcher(text)
                 .results()
                 .map(row ->
                         row.group(1) + " " + row.group(2) + " " + row.group(3).replaceAll("[ `]", ""))
                 .toList();
-        assertThat(documented).containsExactlyInAnyOrderElementsOf(registered);
     }
 
     /** The names of the labels of a metric's first sample. */

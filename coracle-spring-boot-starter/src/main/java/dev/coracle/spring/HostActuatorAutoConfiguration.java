@@ -1,20 +1,30 @@
 package dev.coracle.spring;
 
 import dev.coracle.RaftHost;
+import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.RaftMetrics;
+import dev.coracle.metrics.StatusPage;
+import dev.coracle.node.StorageObserver;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.http.ResponseEntity;
 
-/** Adds the host's health and probes. They take the place of those of the state machine's replica. */
+/** Adds the host's health, probes, metrics and status page. They take the place of those of the state machine's replica. */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class, before = RaftActuatorAutoConfiguration.class)
 @Conditional(RaftHostAutoConfiguration.Requested.class)
 @ConditionalOnSingleCandidate(RaftHost.class)
@@ -28,6 +38,48 @@ class HostActuatorAutoConfiguration {
     LivenessReporter coracleLiveness(
             RaftHost host, ApplicationEventPublisher events, ObjectProvider<ApplicationAvailability> availability) {
         return LivenessReporter.after(availability, host.stopped(), events);
+    }
+
+    /** The status page, once the application exposes it. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication
+    @ConditionalOnClass(
+            value = {ConditionalOnAvailableEndpoint.class, ResponseEntity.class},
+            name = "org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint")
+    static class Page {
+        @Bean
+        @ConditionalOnAvailableEndpoint
+        StatusEndpoint coracleHostEndpoint(
+                RaftHost host,
+                ObjectProvider<HostObserver> observer,
+                ObjectProvider<StorePage> store,
+                Environment environment) {
+            return new StatusEndpoint(
+                    new StatusPage(host, HostObserver.of(observer)), store.getIfAvailable(), environment);
+        }
+    }
+
+    /** Metrics, unless the application has an observer of its own. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterBinder.class)
+    @ConditionalOnMissingBean(StorageObserver.class)
+    static class Metrics {
+        @Bean
+        HostObserver coracleHostObserver() {
+            return new HostObserver(new MemberObserver());
+        }
+
+        @Bean
+        RaftMetrics coracleMetrics(RaftHost host, HostObserver observer, ObjectProvider<StoreMember> store) {
+            boolean hasSeparateStore = store.stream().anyMatch(member -> member.raft() != null);
+            return new RaftMetrics(
+                    host, observer.observer(), hasSeparateStore ? tagsOf(Group.APPLICATION) : Tags.empty());
+        }
+
+        /** For a host beside a store's member: Prometheus needs the same tag keys on all meters of a name. */
+        static Tags tagsOf(Group group) {
+            return RaftActuatorAutoConfiguration.Metrics.tagsOf(group).and("type", "");
+        }
     }
 
     /** Health for Spring Boot 3. */

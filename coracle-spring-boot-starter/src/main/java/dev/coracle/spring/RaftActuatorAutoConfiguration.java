@@ -52,6 +52,7 @@ class RaftActuatorAutoConfiguration {
             name = "org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint")
     static class Page {
         @Bean
+        @ConditionalOnMissingBean
         @ConditionalOnAvailableEndpoint
         StatusEndpoint coracleEndpoint(
                 Raft<?, ?, ?> raft,
@@ -107,7 +108,7 @@ class RaftActuatorAutoConfiguration {
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
-    @ConditionalOnMissingBean(StorageObserver.class)
+    @ConditionalOnMissingBean({StorageObserver.class, HostObserver.class})
     static class Metrics {
         @Bean
         MemberObserver coracleMemberObserver() {

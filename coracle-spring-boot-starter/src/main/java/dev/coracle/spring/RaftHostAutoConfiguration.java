@@ -62,6 +62,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<StoreGroup> store,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
+            ObjectProvider<HostObserver> metrics,
             ObjectProvider<RaftHostCustomizer> customizers) {
         try {
             PropertyCheck.run(
@@ -73,6 +74,7 @@ public class RaftHostAutoConfiguration {
             HostSettings.applyTo(builder, properties);
             Tls.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::storageObserver);
+            metrics.ifUnique(bean -> bean.observe(builder));
             machine.ifAvailable(group -> builder.group(
                     MachineGroup.NAME, group.type(listeners.getObject().forMember())));
             store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));

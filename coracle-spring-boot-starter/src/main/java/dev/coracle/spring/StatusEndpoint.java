@@ -25,6 +25,8 @@ import org.springframework.web.bind.annotation.RequestHeader;
 class StatusEndpoint {
     private static final String STORE = "/{store:store}";
     private static final String ACTION = "/{subject:cluster|locks}/{first}/{second}";
+    private static final String GROUP = "/groups/{name}";
+    private static final String SHARD = GROUP + "/{number}";
     private static final String LIST = "/locks/list/{which}";
 
     private static final Response NO_MEMBER = new Response(
@@ -60,6 +62,13 @@ class StatusEndpoint {
             @PathVariable Map<String, String> parts, @RequestHeader HttpHeaders headers) {
         String which = parts.get("which");
         return answer("GET", which == null ? StoreStatusPage.LOCKS : "/locks/list/" + which, parts, headers);
+    }
+
+    @GetMapping({GROUP, STORE + GROUP, SHARD, STORE + SHARD})
+    CompletableFuture<ResponseEntity<byte[]>> group(
+            @PathVariable Map<String, String> parts, @RequestHeader HttpHeaders headers) {
+        String number = parts.get("number");
+        return answer("GET", "/groups/" + parts.get("name") + (number == null ? "" : "/" + number), parts, headers);
     }
 
     @PostMapping({ACTION, STORE + ACTION})

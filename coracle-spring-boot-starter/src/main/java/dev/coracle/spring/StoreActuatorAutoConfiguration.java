@@ -2,7 +2,6 @@ package dev.coracle.spring;
 
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
-import dev.coracle.StopReason;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
@@ -10,8 +9,6 @@ import dev.coracle.metrics.StoreMetrics;
 import dev.coracle.metrics.StoreStatusPage;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
@@ -67,27 +64,25 @@ class StoreActuatorAutoConfiguration {
             name = "org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint")
     static class Page {
         @Bean
-        StorePage coracleStorePage(Store store, ObjectProvider<StoreObserver> observer) {
-            MemberObserver member = observer.getIfUnique(() -> new StoreObserver(new MemberObserver()))
-                    .observer();
-            return new StorePage() {
-                private @Nullable StatusPage page;
-
-                /** Tells the starts of a host's replica apart. */
-                private @Nullable CompletableFuture<StopReason> shown;
-
-                @Override
-                public synchronized @Nullable StatusPage current() {
-                    store.member()
-                            .map(Raft::stopped)
-                            .filter(stopped -> !stopped.equals(shown))
-                            .ifPresent(stopped -> {
-                                page = StoreStatusPage.of(store, member);
-                                shown = stopped;
-                            });
-                    return page;
-                }
-            };
+        StorePage coracleStorePage(
+                Store store,
+                StoreMember member,
+                ObjectProvider<StoreObserver> observer,
+                ObjectProvider<RaftHost> hosts,
+                ObjectProvider<HostObserver> hostObserver) {
+            RaftHost host = hosts.getIfUnique();
+            StatusPage page;
+            if (member.raft() != null) {
+                page = StoreStatusPage.of(
+                        store,
+                        observer.getIfUnique(() -> new StoreObserver(new MemberObserver()))
+                                .observer());
+            } else if (host != null && host.groups().containsKey(Store.GROUP)) {
+                page = StoreStatusPage.of(store, host, HostObserver.of(hostObserver));
+            } else {
+                page = null;
+            }
+            return () -> page;
         }
 
         @Bean
@@ -138,12 +133,17 @@ class StoreActuatorAutoConfiguration {
         }
 
         @Bean
-        MeterBinder coracleStoreMemberMetrics(StoreMember member, StoreObserver observer) {
+        MeterBinder coracleStoreMemberMetrics(
+                StoreMember member, StoreObserver observer, ObjectProvider<HostObserver> host) {
             Raft<?, ?, ?> raft = member.raft();
             return raft == null
                     ? registry -> {}
                     : new RaftMetrics(
-                            raft, observer.observer(), RaftActuatorAutoConfiguration.Metrics.tagsOf(Group.STORE));
+                            raft,
+                            observer.observer(),
+                            host.getIfUnique() == null
+                                    ? RaftActuatorAutoConfiguration.Metrics.tagsOf(Group.STORE)
+                                    : HostActuatorAutoConfiguration.Metrics.tagsOf(Group.STORE));
         }
     }
 }

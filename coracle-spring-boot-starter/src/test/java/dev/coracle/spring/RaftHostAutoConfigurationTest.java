@@ -9,7 +9,10 @@ import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
+import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.store.Store;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -138,6 +141,19 @@ class RaftHostAutoConfigurationTest {
                             .isEqualTo(200);
                     assertThat(ActuatorTest.get(web, "/health/coracle").getContentAsString())
                             .contains("UP", "the replica of application has stopped");
+                    assertThat(ActuatorTest.get(web, "/coracle/cluster.json").getContentAsString())
+                            .contains("\"stopped\":1");
+                    assertThat(ActuatorTest.get(web, "/coracle/groups/application")
+                                    .getContentAsString())
+                            .contains("\"state\":\"stopped\"");
+                    assertThat(ActuatorTest.get(web, "/coracle/store/cluster.json")
+                                    .getContentAsString())
+                            .contains("\"stopped\":1");
+                    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+                    context.getBean(RaftMetrics.class).bindTo(registry);
+                    assertThat(registry.get("coracle.groups.stopped").gauges())
+                            .extracting(Gauge::value)
+                            .containsExactlyInAnyOrder(0.0, 1.0);
 
                     started.awaitLeaders(Duration.ofSeconds(30)).join();
                     for (int start = 0; start < 2; start++) {

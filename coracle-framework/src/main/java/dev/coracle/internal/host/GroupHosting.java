@@ -12,6 +12,7 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.hosted.GroupReports;
 import dev.coracle.internal.hosted.HostFiles;
 import dev.coracle.internal.hosted.ReplicaFactory;
 import dev.coracle.internal.hosted.ReplicaSet;
@@ -34,6 +35,7 @@ import dev.coracle.wal.WalOptions;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.SharedLogOptions;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -190,6 +192,11 @@ final class GroupHosting implements Hosting {
         } catch (StorageException e) {
             lifecycle.fail(e);
         }
+    }
+
+    @Override
+    public List<String> warnings() {
+        return GroupReports.warnings(parts().replicas().slots());
     }
 
     @Override

@@ -483,6 +483,11 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
         }
 
         @Override
+        public List<String> hostingWarnings() {
+            return hosting.warnings();
+        }
+
+        @Override
         public Optional<Instant> certificateExpiry() {
             return certificate.expiry();
         }

@@ -91,6 +91,20 @@ public final class GroupReports {
         return row == null ? 0 : row.clusterId();
     }
 
+    /** One sentence about all stopped replicas, or none. */
+    public static List<String> warnings(List<ReplicaSlot> slots) {
+        List<String> stopped = slots.stream()
+                .filter(slot -> slot.whyStopped() != null)
+                .map(ReplicaSlot::name)
+                .toList();
+        if (stopped.isEmpty()) {
+            return List.of();
+        }
+        return List.of("its replica of \"" + stopped.get(0) + "\" has stopped"
+                + (stopped.size() > 1 ? ", as have " + (stopped.size() - 1) + " more" : "")
+                + "; the status of the groups says why");
+    }
+
     /** Why a group has no leader here; null if it has one, or if its replica has stopped. */
     public static @Nullable String whyLeaderless(ReplicaSlot slot) {
         GroupEngine<?, ?, ?> engine = slot.running();

@@ -231,7 +231,7 @@ public final class ReplicaSlot {
                 : "the replica of \"" + name + "\" on this host is starting";
     }
 
-    String name() {
+    public String name() {
         return name;
     }
 

@@ -58,6 +58,11 @@ public interface GroupContext {
 
     List<String> certificateWarnings();
 
+    /** What is wrong with the other groups that this group's member runs. */
+    default List<String> hostingWarnings() {
+        return List.of();
+    }
+
     /** When the member's certificate expires; empty without one. */
     Optional<Instant> certificateExpiry();
 

@@ -208,6 +208,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         replica.snapshotGuard()::warnings,
                         () -> context.protocol().warnings(),
                         context::certificateWarnings,
+                        context::hostingWarnings,
                         machineStatus::warnings),
                 machineStatus::usage,
                 resources.threads.heap(),

@@ -1,0 +1,73 @@
+package dev.coracle.commands;
+
+import dev.coracle.HostClient;
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The commands below {@code cluster} that concern the groups of running hosts. */
+final class GroupOperations {
+    private GroupOperations() {}
+
+    /** A command about running hosts. */
+    @Command(
+            mixinStandardHelpOptions = true,
+            versionProvider = Version.class,
+            preprocessor = OptionsFromEnvironment.class,
+            exitCodeListHeading = "%nExit status:%n",
+            exitCodeList = {"0:all is well", "1:something is wrong: the text says what", "2:wrong arguments"})
+    abstract static class Operation implements Callable<Integer> {
+        @Spec
+        private CommandSpec spec;
+
+        @Mixin
+        private RunningCluster cluster;
+
+        @Override
+        public final Integer call() {
+            return Work.run(spec, () -> {
+                try (HostClient hosts = cluster.openHosts()) {
+                    return run(hosts, spec.commandLine().getOut());
+                }
+            });
+        }
+
+        /** Does the command's work, and returns the exit status. */
+        abstract int run(HostClient hosts, PrintWriter out);
+    }
+
+    @Command(name = "groups", description = "Prints the hosts and their 50 worst groups, or the replicas of one group.")
+    static final class Groups extends Operation {
+        @Parameters(paramLabel = "NAME", arity = "0..1", description = "A group, or a shard such as carts/7.")
+        private @Nullable String name;
+
+        @Option(names = "--json", description = "Prints a JSON object.")
+        private boolean json;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            GroupSurvey survey = GroupSurvey.ask(hosts, name);
+            if (json) {
+                out.println(GroupTable.json(survey, name));
+            } else {
+                GroupTable.lines(survey, name).forEach(out::println);
+            }
+            return survey.problems().isEmpty() ? 0 : 1;
+        }
+    }
+
+    @Command(name = "balance", description = "Spreads the leaders of the groups evenly over the hosts.")
+    static final class Balance extends Operation {
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            out.println("leaders moved: " + RunningCluster.await(hosts.balanceLeaders()));
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package dev.coracle.commands;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.HostClient;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** What all hosts say about their groups. No single host knows enough: each sees only its own replicas. */
+final class GroupSurvey {
+    /** One host's view of a group. */
+    record Replica(Member host, GroupStatus status) {
+        boolean leads() {
+            return status.leader() == host.id();
+        }
+
+        /** A learner may have no replica, and then reports it as starting. */
+        boolean isMissing() {
+            return status.state() == GroupStatus.State.STOPPED
+                    || (status.state() == GroupStatus.State.STARTING && host.role() != Member.Role.LEARNER);
+        }
+    }
+
+    private final List<Member> hosts;
+    private final Map<Member, HostStatus> answers = new LinkedHashMap<>();
+    private final List<String> silences = new ArrayList<>();
+    private final Map<String, List<Replica>> replicas = new TreeMap<>();
+
+    private GroupSurvey(List<Member> hosts) {
+        this.hosts = hosts;
+    }
+
+    /**
+     * Asks all hosts at once.
+     *
+     * @param name the only group of interest; null for all
+     */
+    static GroupSurvey ask(HostClient client, @Nullable String name) {
+        GroupSurvey survey = new GroupSurvey(RunningCluster.await(client.members()));
+        Map<Member, CompletableFuture<HostStatus>> calls = new LinkedHashMap<>();
+        survey.hosts.forEach(host -> calls.put(host, client.status(host)));
+        calls.forEach((host, call) -> {
+            try {
+                survey.add(host, RunningCluster.await(call), name);
+            } catch (CommandFailedException e) {
+                survey.silences.add(ClusterTable.name(host.id()) + " gives no status: " + e.getMessage());
+            }
+        });
+        if (survey.answers.isEmpty()) {
+            throw new CommandFailedException(GroupTable.visible(String.join("; ", survey.silences)));
+        }
+        if (name != null && survey.replicas.isEmpty()) {
+            throw new CommandFailedException("there is no group \"" + GroupTable.visible(name)
+                    + "\"; the name of a shard ends with its number, as in carts/7");
+        }
+        return survey;
+    }
+
+    private void add(Member host, HostStatus status, @Nullable String name) {
+        answers.put(host, status);
+        for (GroupStatus group : status.groups()) {
+            if (name == null || name.equals(group.name())) {
+                replicas.computeIfAbsent(group.name(), absent -> new ArrayList<>())
+                        .add(new Replica(host, group));
+            }
+        }
+    }
+
+    List<Member> hosts() {
+        return hosts;
+    }
+
+    /** Null if the host gave no status. */
+    @Nullable
+    HostStatus answer(Member host) {
+        return answers.get(host);
+    }
+
+    List<Replica> replicas(String name) {
+        return replicas.getOrDefault(name, List.of());
+    }
+
+    /** Each group as its leader sees it, but with the state and the problem of a replica that does not run. */
+    List<GroupStatus> groups() {
+        return replicas.values().stream().map(GroupSurvey::merge).toList();
+    }
+
+    private static GroupStatus merge(List<Replica> replicas) {
+        GroupStatus best = replicas.stream()
+                .max(Comparator.comparingLong((Replica replica) -> replica.status.term())
+                        .thenComparing(Replica::leads)
+                        .thenComparing(replica -> replica.status.leader() != 0))
+                .orElseThrow()
+                .status;
+        Optional<Replica> missing = replicas.stream()
+                .filter(Replica::isMissing)
+                .max(Comparator.comparing(replica -> replica.status.state() == GroupStatus.State.STOPPED));
+        return new GroupStatus(
+                best.name(),
+                best.type(),
+                best.clusterId(),
+                missing.map(replica -> replica.status.state()).orElse(best.state()),
+                best.leader(),
+                best.term(),
+                best.commit(),
+                replicas.stream()
+                        .filter(replica -> replica.status.state() == GroupStatus.State.RUNNING)
+                        .mapToLong(replica -> replica.status.applied())
+                        .min()
+                        .orElse(0),
+                best.voters(),
+                best.toleratedFailures(),
+                missing.map(replica -> ClusterTable.name(replica.host.id()) + ": "
+                        + replica.status.problem().orElse("")));
+    }
+
+    long count(Predicate<GroupStatus> condition) {
+        return groups().stream().filter(condition).count();
+    }
+
+    /** What is wrong, a sentence each. With one or two voters it is normal to tolerate no failure. */
+    List<String> problems() {
+        List<String> problems = new ArrayList<>(silences);
+        addCount("groups without a leader", group -> group.leader() == 0, problems);
+        addCount(
+                "groups with a replica that does not run",
+                group -> group.problem().isPresent(),
+                problems);
+        addCount(
+                "groups that one more failure would stop",
+                group -> group.toleratedFailures() == 0 && group.voters().size() > 2,
+                problems);
+        return problems;
+    }
+
+    private void addCount(String what, Predicate<GroupStatus> condition, List<String> problems) {
+        long count = count(condition);
+        if (count > 0) {
+            problems.add(what + ": " + count);
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package dev.coracle.commands;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.coracle.GroupStatus;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Formats a {@link GroupSurvey}, as tables or as JSON. */
+final class GroupTable {
+    private static final int WORST = 50;
+    private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
+
+    private GroupTable() {}
+
+    /** @param name the group whose replicas are listed; null for the hosts and the worst groups */
+    static List<String> lines(GroupSurvey survey, @Nullable String name) {
+        List<String> lines = new ArrayList<>();
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of(
+                name == null ? "GROUP" : "NODE",
+                "TYPE",
+                "STATE",
+                "LEADER",
+                "TERM",
+                "COMMIT",
+                "BEHIND",
+                "VOTERS",
+                "TOLERATES",
+                "PROBLEM"));
+        if (name == null) {
+            lines.addAll(hosts(survey));
+            lines.add("");
+            int count = survey.groups().size();
+            lines.add("groups: " + count + (count > WORST ? "; the " + WORST + " worst are" : ""));
+            worst(survey).forEach(group -> rows.add(row(group.name(), group)));
+        } else {
+            survey.replicas(name)
+                    .forEach(replica ->
+                            rows.add(row(String.valueOf(replica.host().id()), replica.status())));
+        }
+        lines.addAll(ClusterTable.align(rows));
+        List<String> problems = survey.problems();
+        if (!problems.isEmpty()) {
+            lines.add("");
+            lines.addAll(problems);
+        }
+        return lines.stream().map(GroupTable::visible).toList();
+    }
+
+    private static List<GroupStatus> worst(GroupSurvey survey) {
+        return new HostStatus(0, survey.hosts(), survey.groups()).worst(WORST);
+    }
+
+    private static List<String> hosts(GroupSurvey survey) {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("NODE", "ADDRESS", "ROLE", "LEADING", "LEADERLESS", "STOPPED", "TOLERATE NO FAILURE"));
+        for (Member host : survey.hosts()) {
+            HostStatus status = survey.answer(host);
+            rows.add(
+                    status == null
+                            ? cells(host.id(), host.address(), word(host.role()), "gives no status")
+                            : cells(
+                                    host.id(),
+                                    host.address(),
+                                    word(host.role()),
+                                    status.leading(),
+                                    status.leaderless(),
+                                    status.stopped(),
+                                    status.toleratingNoFailure()));
+        }
+        return ClusterTable.align(rows);
+    }
+
+    private static List<String> row(String title, GroupStatus group) {
+        return cells(
+                title,
+                group.type(),
+                word(group.state()),
+                group.leader() == 0 ? "none" : String.valueOf(group.leader()),
+                group.term(),
+                group.commit(),
+                Math.max(0, group.commit() - group.applied()),
+                group.voters().size(),
+                group.toleratedFailures() < 0 ? "-" : String.valueOf(group.toleratedFailures()),
+                group.problem().orElse(""));
+    }
+
+    private static List<String> cells(Object... values) {
+        return List.of(values).stream().map(Object::toString).toList();
+    }
+
+    /** @param name the group whose replicas are listed too, or null */
+    static String json(GroupSurvey survey, @Nullable String name) {
+        ObjectNode json = new ObjectMapper().createObjectNode();
+        ArrayNode hosts = json.putArray("hosts");
+        for (Member host : survey.hosts()) {
+            ObjectNode entry = ClusterOperations.describe(host, hosts.addObject());
+            HostStatus status = survey.answer(host);
+            if (status != null) {
+                entry.put("leading", status.leading())
+                        .put("leaderless", status.leaderless())
+                        .put("stopped", status.stopped())
+                        .put("toleratingNoFailure", status.toleratingNoFailure());
+            }
+        }
+        ArrayNode groups = json.put("count", survey.groups().size()).putArray("groups");
+        worst(survey).forEach(group -> describe(group, groups.addObject()));
+        if (name != null) {
+            ArrayNode replicas = json.putArray("replicas");
+            for (GroupSurvey.Replica replica : survey.replicas(name)) {
+                describe(
+                        replica.status(),
+                        replicas.addObject()
+                                .put("host", String.valueOf(replica.host().id())));
+            }
+        }
+        survey.problems().forEach(json.putArray("problems")::add);
+        return json.toString();
+    }
+
+    private static void describe(GroupStatus group, ObjectNode json) {
+        ArrayNode voters = json.put("name", group.name())
+                .put("type", group.type())
+                .put("state", word(group.state()))
+                .put("leader", String.valueOf(group.leader()))
+                .put("term", group.term())
+                .put("commit", group.commit())
+                .put("applied", group.applied())
+                .put("toleratedFailures", group.toleratedFailures())
+                .putArray("voters");
+        group.voters().forEach(voter -> voters.add(voter.toString()));
+        group.problem().ifPresent(problem -> json.put("problem", problem));
+    }
+
+    private static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Escapes the characters by which a text, such as the message of a state machine's exception, could control a terminal. */
+    static String visible(String text) {
+        return INVISIBLE
+                .matcher(text)
+                .replaceAll(found -> Matcher.quoteReplacement(String.format(
+                        Locale.ROOT, "\\u%04x", (int) found.group().charAt(0))));
+    }
+}

@@ -1,0 +1,69 @@
+package dev.coracle.metrics;
+
+import dev.coracle.RaftStatus;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+
+/** A meter that a single member has for its group, and a host for each type of groups. */
+record GroupMeter(Kind kind, String name, String description, ToDoubleFunction<RaftStatus> value) {
+    /** What a value means, which decides how those of several groups are combined. */
+    enum Kind {
+        /** A counter that begins at 0 when a replica starts. */
+        EVENTS,
+        /** A counter that may fall back while a restarted replica replays its log. */
+        INDEX,
+        /** A gauge that is summed. */
+        AMOUNT,
+        /** A gauge of which the greatest value counts. */
+        AGE
+    }
+
+    static final List<GroupMeter> ALL = List.of(
+            new GroupMeter(
+                    Kind.EVENTS,
+                    "etcd.server.leader.changes.seen",
+                    "New leaders that this member has seen. Frequent changes mean that the network, a disk or a pause of the JVM"
+                            + " is slower than an election timeout.",
+                    last -> last.activity().leaderChanges()),
+            new GroupMeter(
+                    Kind.EVENTS,
+                    "coracle.elections",
+                    "Elections that this member has called. A member that calls one after the other does not hear the leader.",
+                    last -> last.activity().elections()),
+            new GroupMeter(
+                    Kind.INDEX,
+                    "etcd.server.proposals.committed",
+                    "The highest index that this member knows to be committed. Its rate is the load of the cluster.",
+                    RaftStatus::commit),
+            new GroupMeter(
+                    Kind.INDEX,
+                    "etcd.server.proposals.applied",
+                    "The highest index that the state machine has applied. If this index stays behind the commits, the state"
+                            + " machine is too slow.",
+                    RaftStatus::applied),
+            new GroupMeter(
+                    Kind.AMOUNT,
+                    "coracle.lag.entries",
+                    "Committed entries that this member has not applied, as far as the leader has told. Stale reads miss them.",
+                    LatestStatus::lag),
+            new GroupMeter(
+                    Kind.AMOUNT,
+                    "coracle.log.entries",
+                    "Entries since the newest snapshot, which a restart has to apply.",
+                    now -> now.lastIndex() - now.snapshotIndex()),
+            new GroupMeter(
+                    Kind.AMOUNT,
+                    "etcd.server.proposals.pending",
+                    "Commands in the leader's log that are not committed. Commands pile up when the other members or the disks"
+                            + " are slower than the clients.",
+                    now -> now.activity().pendingProposals()),
+            new GroupMeter(
+                    Kind.AGE,
+                    "coracle.oldest.unapplied.age.seconds",
+                    "How long the oldest committed entry has been waiting to be applied. It grows while the state machine hangs.",
+                    now -> now.activity().vitals().unappliedAge().toMillis() / 1e3));
+
+    boolean isCounter() {
+        return kind == Kind.EVENTS || kind == Kind.INDEX;
+    }
+}

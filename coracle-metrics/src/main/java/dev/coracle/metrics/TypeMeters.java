@@ -1,0 +1,158 @@
+package dev.coracle.metrics;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftStatus;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The meters of a host's groups, by type. Each replica is asked once for all meters that are read together. Thread-safe. */
+final class TypeMeters {
+    /** Longer than a scrape takes, and shorter than the pause between two. */
+    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A gauge that counts groups. */
+    private record Count(String name, String description, Predicate<Group> condition) {}
+
+    private static final List<Count> COUNTS = List.of(
+            new Count("coracle.groups", "The groups of this host.", group -> true),
+            new Count(
+                    "coracle.groups.leading",
+                    "Groups that this host leads. The hosts should lead about equally many.",
+                    group -> group.now != null && group.now.leader() == group.now.id()),
+            new Count(
+                    "coracle.groups.leaderless",
+                    "Replicas that are starting, know no leader or do not answer.",
+                    group -> !group.stopped && (group.now == null || group.now.leader() == 0)),
+            new Count(
+                    "coracle.groups.stopped",
+                    "Replicas that have stopped. The status page and the host's log say why.",
+                    group -> group.stopped),
+            new Count(
+                    "coracle.groups.tolerating.no.failure",
+                    "Groups that this host leads, and that would lose their majority with one more voter.",
+                    group -> group.now != null && group.now.activity().vitals().toleratedFailures() == 0));
+
+    /** The latest sample of one replica. */
+    private static final class Group {
+        final String type;
+
+        /** By the position in {@link GroupMeter#ALL}. A counter never falls, also when the replica stops or restarts. */
+        final double[] values = new double[GroupMeter.ALL.size()];
+
+        boolean stopped;
+
+        /** Null unless the replica has answered this time. */
+        @Nullable
+        RaftStatus now;
+
+        private @Nullable RaftStatus lastKnown;
+
+        Group(String type) {
+            this.type = type;
+        }
+
+        void update(@Nullable RaftStatus status) {
+            for (int i = 0; i < values.length; i++) {
+                GroupMeter meter = GroupMeter.ALL.get(i);
+                double value = status == null ? 0 : meter.value().applyAsDouble(status);
+                double before = lastKnown == null ? 0 : meter.value().applyAsDouble(lastKnown);
+                values[i] = switch (meter.kind()) {
+                    case EVENTS -> values[i] + (value >= before ? value - before : value);
+                    case INDEX -> Math.max(values[i], value);
+                    case AMOUNT, AGE -> value;
+                };
+            }
+            now = status;
+            lastKnown = status == null ? lastKnown : status;
+        }
+    }
+
+    private final RaftHost host;
+    private final Tags tags;
+    private final Map<String, Group> groups = new HashMap<>();
+    private long sampledNanos = System.nanoTime() - FRESH_NANOS;
+
+    TypeMeters(RaftHost host, Tags tags) {
+        this.host = host;
+        this.tags = tags;
+    }
+
+    /** Registers the meters of the types that the host knows now, which include all that it can run. */
+    void bindTo(MeterRegistry registry, Registrations registrations) {
+        for (String type : Set.copyOf(host.groups().values())) {
+            for (Count count : COUNTS) {
+                ToDoubleFunction<Group> value = group -> count.condition.test(group) ? 1 : 0;
+                registrations.add(registry, gauge(count.name, count.description, type, value, false, registry));
+            }
+            for (GroupMeter meter : GroupMeter.ALL) {
+                int position = GroupMeter.ALL.indexOf(meter);
+                ToDoubleFunction<Group> value = group -> group.values[position];
+                boolean greatest = meter.kind() == GroupMeter.Kind.AGE;
+                String description =
+                        meter.description() + (greatest ? " The greatest" : " The sum") + " over the groups of a type.";
+                registrations.add(
+                        registry,
+                        meter.isCounter()
+                                // The function keeps this object alive; the registry's own reference is weak.
+                                ? FunctionCounter.builder(meter.name(), this, weak -> combine(type, value, false))
+                                        .description(description)
+                                        .tags(tags.and("type", type))
+                                        .register(registry)
+                                : gauge(meter.name(), description, type, value, greatest, registry));
+            }
+        }
+    }
+
+    private Gauge gauge(
+            String name,
+            String description,
+            String type,
+            ToDoubleFunction<Group> value,
+            boolean greatest,
+            MeterRegistry registry) {
+        return Gauge.builder(name, () -> combine(type, value, greatest))
+                .description(description)
+                .tags(tags.and("type", type))
+                .register(registry);
+    }
+
+    private synchronized double combine(String type, ToDoubleFunction<Group> value, boolean greatest) {
+        if (System.nanoTime() - sampledNanos >= FRESH_NANOS) {
+            sample();
+        }
+        return groups.values().stream()
+                .filter(group -> group.type.equals(type))
+                .mapToDouble(value)
+                .reduce(0, greatest ? Math::max : Double::sum);
+    }
+
+    /** Asks all replicas at once, and waits for one second in all. */
+    private void sample() {
+        Map<Group, CompletableFuture<RaftStatus>> answers = new HashMap<>();
+        host.groups().forEach((name, type) -> {
+            Group group = groups.computeIfAbsent(name, absent -> new Group(type));
+            group.stopped = false;
+            host.replica(name).ifPresentOrElse(replica -> answers.put(group, replica.statusAsync()), () -> {
+                group.stopped = host.status(name)
+                        .filter(status -> status.state() == GroupStatus.State.STOPPED)
+                        .isPresent();
+                group.update(null);
+            });
+        });
+        long deadlineNanos = System.nanoTime() + LatestStatus.PATIENCE_NANOS;
+        answers.forEach((group, answer) -> group.update(LatestStatus.await(answer, deadlineNanos - System.nanoTime())));
+        sampledNanos = System.nanoTime();
+    }
+}
