@@ -238,9 +238,23 @@ public final class GrpcTransport implements Transport {
             }
         } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
             outgoing.send(newTransfer(local, (Message.InstallSnapshot) message, link));
-        } else if (link.send(local, message)) {
-            dirty.add(link);
+        } else {
+            try {
+                if (link.send(local, message)) {
+                    dirty.add(link);
+                }
+            } catch (OutOfMemoryError e) {
+                throw failHost(e);
+            }
         }
+    }
+
+    /** An interrupted addition may leave a queue inconsistent, or never flushed. On a host, all groups depend on that queue. */
+    private OutOfMemoryError failHost(OutOfMemoryError cause) {
+        if (config.host) {
+            config.listener.failed(cause);
+        }
+        return cause;
     }
 
     private OutgoingSnapshot newTransfer(LocalGroup local, Message.InstallSnapshot message, PeerLink link) {
@@ -264,10 +278,14 @@ public final class GrpcTransport implements Transport {
     }
 
     private void sendNote(LocalGroup local, long peer, byte[] note) {
-        if (links.get(config.nodeOf(peer)) instanceof StreamLink link
-                && !local.inbox.isClosed()
-                && link.sendNote(local, peer, note)) {
-            dirty.add(link);
+        try {
+            if (links.get(config.nodeOf(peer)) instanceof StreamLink link
+                    && !local.inbox.isClosed()
+                    && link.sendNote(local, peer, note)) {
+                dirty.add(link);
+            }
+        } catch (OutOfMemoryError e) {
+            throw failHost(e);
         }
     }
 

@@ -34,6 +34,9 @@ public interface TransportListener {
      */
     default void storageFailed(StorageException failure) {}
 
-    /** A thread that answers calls ended by an error, for want of memory for example. Another one takes its place. */
+    /**
+     * A thread that answers calls ended by an error, for want of memory for example. Another one takes its place. A host's
+     * transport also reports a full heap that has interrupted a send, after which it must be closed.
+     */
     default void failed(Throwable error) {}
 }

@@ -90,7 +90,7 @@ public final class CallClient {
     /** Makes a {@link #call} for one of the groups of a host, which must leave room for the requests of the others. */
     public CompletableFuture<byte[]> withinShare(
             RequestShare share, String address, Supplier<CompletableFuture<byte[]>> call) {
-        if (!share.maybeTake(0, (long) maxCalls - pendingCalls.get(), 0)) {
+        if (!share.maybeTake(0, (long) maxCalls - pendingCalls.get(), maxCalls, 0, 0)) {
             return CompletableFuture.failedFuture(new CallException(
                     CallException.Kind.OVERLOADED,
                     false,

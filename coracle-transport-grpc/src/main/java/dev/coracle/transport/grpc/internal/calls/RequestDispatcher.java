@@ -161,7 +161,8 @@ public final class RequestDispatcher {
     }
 
     private boolean maybeTake(RequestShare share, int bytes, boolean reserved) {
-        return share.maybeTake(bytes, (reserved ? maxCallsWithReserve : maxCalls) - calls.get(), budget.freeBytes());
+        long limit = reserved ? maxCallsWithReserve : maxCalls;
+        return share.maybeTake(bytes, limit - calls.get(), limit, budget.freeBytes(), budget.maxBytes());
     }
 
     private Handler limited(Handler handler) {

@@ -43,6 +43,10 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
         return usedBytes.addAndGet(arrivedBytes) - requestBytes <= maxBytes || requestBytes <= SMALL_BYTES;
     }
 
+    public long maxBytes() {
+        return maxBytes;
+    }
+
     /** The bytes that are left; negative if more are in use than the limit. */
     public long freeBytes() {
         return maxBytes - usedBytes.get();
