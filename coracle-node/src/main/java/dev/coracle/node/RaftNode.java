@@ -518,7 +518,8 @@ public final class RaftNode implements AutoCloseable {
 
         @Override
         public long restNanos(long nowNanos) {
-            return agent.restNanos(nowNanos);
+            // A stopped node gives the worker no more turns, so a timer of its own would stay due for ever.
+            return lifecycle.hasStopped() ? Long.MAX_VALUE : agent.restNanos(nowNanos);
         }
 
         @Override

@@ -18,6 +18,7 @@ import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RawNode;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes callers' requests from the request queue. A request that needs a leader is left for the
@@ -39,6 +40,9 @@ final class RequestIntake {
     private final NoVotePromise promise;
     private final LeaderHandover handover;
     private final StatusReporter statusReporter;
+
+    /** The request that has left the queue and is not tracked yet. It stays here if tracking it fails on a full heap. */
+    private @Nullable Request<?> untracked;
 
     RequestIntake(
             NodeSettings settings,
@@ -76,7 +80,9 @@ final class RequestIntake {
                 break;
             }
             count++;
+            untracked = request;
             openRequests.add(request);
+            untracked = null;
             if (request.deadlineNanos - nowNanos <= 0) {
                 openRequests.fail(
                         request, Failures.of(Failure.Kind.OVERLOADED, "its deadline passed before its turn came"));
@@ -133,6 +139,10 @@ final class RequestIntake {
     /** Fails all started and queued requests of a stopped node, and returns the number of queued ones. */
     int failAll(Failure stopped) {
         openRequests.failAll(stopped);
+        if (untracked != null) {
+            untracked.fail(stopped);
+            untracked = null;
+        }
         int count = 0;
         for (Request<?> request = requests.poll(); request != null; request = requests.poll()) {
             request.fail(stopped);
