@@ -84,8 +84,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private RaftChecker raftChecker;
     private @Nullable DiskMachines diskMachines;
     private int elections;
-    private long newestApplied;
-    private List<Long> newestVoters = List.of();
+    private final Set<Long> everVoted = new HashSet<>();
+private final Set<Long> lostVote = new HashSet<>();
     private Runnable atHandover = () -> {};
 
     RaftGroup(Processes processes, CallTracker calls, ViolationSink violations, Codec<C> commands, Codec<R> results) {
@@ -307,9 +307,14 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return elections;
     }
 
-    /** Returns the voters according to the member that has applied the most entries so far. */
-    public List<Long> newestVoters() {
-        return newestVoters;
+    /** Returns the members that became voters, and that no member has seen lose their votes. */
+    public List<Long> unremovedVoters() {
+        return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();
+    }
+
+    private void onVoters(List<Long> before, List<Long> now) {
+        everVoted.addAll(now);
+        before.stream().filter(id -> !now.contains(id)).forEach(lostVote::add);
     }
 
     /**
@@ -368,10 +373,9 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
             return;
         }
         state.lastView = view;
-        if (view.applied() > newestApplied) {
-            newestApplied = view.applied();
-            newestVoters = view.configuration().voters();
-        }
+        if (before == null || before.configuration() != view.configuration()) {
+onVoters(before == null ? List.of() : before.configuration().voters(), view.configuration().voters());
+}
         onChanged(host);
         if (state.checkedNode != node) {
             state.checkedNode = node;

@@ -142,8 +142,8 @@ final class HostInspections {
         for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
             require(
                     Invariant.CERTAINTY,
-                    group.newestVoters().stream().noneMatch(id -> (id & 0xffff_ffffL) == hostId),
-                    "host " + hostId + " was reported as removed, and still votes in " + group.name());
+                    group.unremovedVoters().stream().noneMatch(id -> (id & 0xffff_ffffL) == hostId),
+                    "host " + hostId + " was reported as removed, and is one of the voters " + group.unremovedVoters() + " of " + group.name() + ": " + cluster);
         }
     }
 
