@@ -44,7 +44,8 @@ public record RemoveTask(long id) implements VoidTask {
             ConfState configuration = members.configuration();
             boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
             if (!configuration.contains(id)) {
-                reply.done(Done.DONE);
+                // A replacement removes a host before its groups have given it up.
+                local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
                 reply.failed(Replies.refused(Ids.nameOf(id) + " is the last voter, without which there is no cluster;"
                         + " close it instead"));
