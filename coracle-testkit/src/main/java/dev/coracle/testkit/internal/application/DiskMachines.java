@@ -125,7 +125,7 @@ public final class DiskMachines {
         TableMachine<C, R> onDisk =
                 new TableMachine<>(machine, this, host, process.world().disk(), random.split());
         machines.put(host, onDisk);
-process.atEnd(() -> machines.remove(host));
+        process.atEnd(() -> machines.remove(host));
         return onDisk;
     }
 

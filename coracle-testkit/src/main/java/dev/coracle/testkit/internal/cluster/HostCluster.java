@@ -55,7 +55,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     private final List<HostedGroup<?, ?>> groups = new ArrayList<>();
     private final Map<String, HostedGroup<?, ?>> byName = new HashMap<>();
     private final Map<Integer, RaftHostProcess> running = new HashMap<>();
-    private final CatalogueChecker catalogueChecker;
+    private CatalogueChecker catalogueChecker;
 
     /** Creates a cluster in which no host runs yet. {@code settings} adjusts each host's builder before each start. */
     public HostCluster(Processes processes, BiConsumer<Host, RaftHostBuilder> settings) {
@@ -125,6 +125,17 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
                 builder -> replaces == 0
                         ? builder.join(addresses(others))
                         : builder.join(addresses(others)).replaces(replaces));
+    }
+
+    /**
+     * Starts the first host of a cluster that was restored from backups. That cluster has its own ids, keys and terms, so the
+     * checkers forget those of the old one, whose hosts must all have ended.
+     */
+    public void startRestored(int host) {
+        catalogueChecker = new CatalogueChecker(processes::violated);
+        forgetMembers();
+        groups.forEach(RaftGroup::forgetMembers);
+        start(host, RaftHostBuilder::bootstrap);
     }
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {

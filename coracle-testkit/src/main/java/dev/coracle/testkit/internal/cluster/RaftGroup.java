@@ -85,7 +85,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private @Nullable DiskMachines diskMachines;
     private int elections;
     private final Set<Long> everVoted = new HashSet<>();
-private final Set<Long> lostVote = new HashSet<>();
+    private final Set<Long> lostVote = new HashSet<>();
     private Runnable atHandover = () -> {};
 
     RaftGroup(Processes processes, CallTracker calls, ViolationSink violations, Codec<C> commands, Codec<R> results) {
@@ -236,7 +236,7 @@ private final Set<Long> lostVote = new HashSet<>();
         return Optional.ofNullable(diskMachines);
     }
 
-    /** Forgets the ids and logs of a cluster that lost all its disks before it had a leader. A new one may take its place. */
+    /** Forgets the ids and logs of a cluster whose disks are all lost. A new one may take its place. */
     void forgetMembers() {
         raftChecker = new RaftChecker(violations);
     }
@@ -374,8 +374,10 @@ private final Set<Long> lostVote = new HashSet<>();
         }
         state.lastView = view;
         if (before == null || before.configuration() != view.configuration()) {
-onVoters(before == null ? List.of() : before.configuration().voters(), view.configuration().voters());
-}
+            onVoters(
+                    before == null ? List.of() : before.configuration().voters(),
+                    view.configuration().voters());
+        }
         onChanged(host);
         if (state.checkedNode != node) {
             state.checkedNode = node;

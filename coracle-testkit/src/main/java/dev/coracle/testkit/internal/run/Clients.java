@@ -88,7 +88,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.left = actions;
         this.plan = plan;
         int count = 2 + random.nextInt(8);
-        this.meanPauseNanos = settings.groups * count * (4_000_000 + random.nextLong(24_000_000));
+        this.meanPauseNanos = (long) settings.groups * count * (4_000_000 + random.nextLong(24_000_000));
         for (int i = 0; i < count; i++) {
             clients.add(new Client("client " + i, i % 3 == 1));
         }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final HostedGroup<Numbered<C>, Numbered<R>> group;
     private final Workload<C, R, S> workload;
+    private final CommandLedger ledger;
 
     private final Application<C, R, S> application;
     private final Clients<C, R, S> clients;
@@ -42,8 +43,7 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
         Processes processes = shared.cluster.processes();
         this.workload = workload;
         this.groups = shared.settings.groups();
-        CommandLedger ledger =
-                new CommandLedger((invariant, text) -> processes.violated(invariant, name + ": " + text));
+        ledger = new CommandLedger((invariant, text) -> processes.violated(invariant, name + ": " + text));
         application = new Application<>(workload, ledger, shared.releases, random.split());
         group = shared.cluster.newGroup(name, application.commands(), application.results());
         group.machineChecker().diagnoseSnapshots();
@@ -75,6 +75,10 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
 
     Clients<C, R, S> clients() {
         return clients;
+    }
+
+    long acknowledgedIndex() {
+        return ledger.acknowledgedIndex();
     }
 
     Target target() {

@@ -7,6 +7,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftHost;
 import dev.coracle.raft.RawNode;
 import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.Application;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.check.CallTracker;
 import dev.coracle.testkit.internal.cluster.HostCluster;
@@ -16,11 +17,13 @@ import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.nemesis.OtherClusters;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,16 +37,26 @@ final class HostInspections {
     private final CallTracker calls;
     private final Operator operator;
     private final RemoteClient<HostClient> remote;
+
+    /** The highest log index that any group has acknowledged. */
+    private final LongSupplier acknowledged;
+
     private final SplittableRandom random;
     private long clusterId;
     private boolean over;
 
-    HostInspections(HostCluster cluster, Operator operator, RemoteClient<HostClient> remote, SplittableRandom random) {
+    HostInspections(
+            HostCluster cluster,
+            Operator operator,
+            RemoteClient<HostClient> remote,
+            LongSupplier acknowledged,
+            SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.calls = cluster.calls();
         this.operator = operator;
         this.remote = remote;
+        this.acknowledged = acknowledged;
         this.random = random;
     }
 
@@ -68,7 +81,7 @@ final class HostInspections {
         SimProcess process = processes.process(number);
         HostedGroup<?, ?> group =
                 cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
-        switch (random.nextInt(10)) {
+        switch (random.nextInt(11)) {
             case 0 ->
                 check(
                         calls.block(process, "RaftHost.status/0", Timing.REQUEST_TIMEOUT, host::status),
@@ -106,8 +119,32 @@ final class HostInspections {
                 }
             }
             case 6 -> checkIdentity(number, host);
+            case 7 -> backUp(process, host);
             default -> inspectRemotely(host);
         }
+    }
+
+    private void backUp(SimProcess process, RaftHost host) {
+        HostClient client = random.nextBoolean() ? remote.get() : null;
+        long before = acknowledged.getAsLong();
+        CallTracker.Blocking<Long> call = () -> {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            if (client == null) {
+                host.backup(out);
+            } else {
+                client.backup(out);
+            }
+            return Application.lastIndexIn(out.toByteArray());
+        };
+        check(
+                client == null
+                        ? calls.block(process, "RaftHost.backup/1", Inspections.SAVE_TIMEOUT, call)
+                        : calls.block(remote.process(), "HostClient.backup/1", Inspections.SAVE_TIMEOUT, call),
+                index -> require(
+                        Invariant.BACKUP_COMPLETE,
+                        index >= before,
+                        "a backup of all groups ends at index " + index + ", and " + before
+                                + " was acknowledged before the call"));
     }
 
     private void inspectRemotely(RaftHost host) {
@@ -143,7 +180,8 @@ final class HostInspections {
             require(
                     Invariant.CERTAINTY,
                     group.unremovedVoters().stream().noneMatch(id -> (id & 0xffff_ffffL) == hostId),
-                    "host " + hostId + " was reported as removed, and is one of the voters " + group.unremovedVoters() + " of " + group.name() + ": " + cluster);
+                    "host " + hostId + " was reported as removed, and is one of the voters " + group.unremovedVoters()
+                            + " of " + group.name() + ": " + cluster);
         }
     }
 

@@ -96,7 +96,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
         RemoteClient<ClusterClient> console = steps.openConsole();
-        inspections = new HostInspections(cluster, operator, gateways.remote(), random.split());
+        inspections =
+                new HostInspections(cluster, operator, gateways.remote(), this::acknowledgedIndex, random.split());
         nemesis = new Nemesis(
                 cluster,
                 random.split(),
@@ -139,6 +140,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                         name,
                         shards,
                         types.apply(shared.gateways().remote().process().host()));
+    }
+
+    private long acknowledgedIndex() {
+        return loads.stream().mapToLong(GroupLoad::acknowledgedIndex).max().orElse(0);
     }
 
     private boolean declareLater() {

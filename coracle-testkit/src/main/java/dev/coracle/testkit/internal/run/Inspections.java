@@ -48,7 +48,7 @@ final class Inspections<C, R extends @Nullable Object> {
      * of the state machine's data. The limit is very long, because the call need not complete until fault injection has
      * ended.
      */
-    private static final Duration SAVE_TIMEOUT = Duration.ofHours(1);
+    static final Duration SAVE_TIMEOUT = Duration.ofHours(1);
 
     /**
      * How long a member waits for a leader when the member is asked to take a snapshot. Normally the snapshot must

@@ -1,0 +1,67 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.HostClient;
+import dev.coracle.RaftHost;
+import dev.coracle.testkit.internal.nemesis.GroupFaults;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Some worlds with hosts. {@code ./coracle simulate --hosts} runs any others. */
+class HostSimulationTest {
+    private static final Simulation<?, ?, ?> ALL = Simulation.ofHosts();
+    private static final int SEEDS = 2;
+    private static final int LONG_SEEDS = 8;
+
+    /** How many seeds may pass until every call and every fault of hosts has occurred. */
+    private static final int MAX_SEEDS = 200;
+
+    private static SeedReport run(long seed, Set<String> calls) {
+        System.out.println("HostSimulationTest: seed " + seed);
+        return ALL.run(seed, calls::addAll);
+    }
+
+    @Test
+    void hostsSurviveTheFaultsAndASeedRepeatsItsRun() {
+        List<SeedReport> reports = LongStream.rangeClosed(1, SEEDS)
+                .mapToObj(seed -> run(seed, new HashSet<>()))
+                .toList();
+
+        assertThat(reports).allMatch(report -> report.done() > report.operations() / 2);
+        assertThat(SeedRange.hash(ALL.run(1))).isEqualTo(SeedRange.hash(reports.get(0)));
+    }
+
+    @Test
+    @Tag("long")
+    void someOperationsOfASeedHappenWithoutTheOthers() {
+        SeedReport none = ALL.only("", "").run(1);
+        SeedReport some = ALL.only("", "0-4,200-204").run(1);
+
+        assertThat(some.faults()).isEmpty();
+        assertThat(some.operations() - none.operations()).isEqualTo(10);
+    }
+
+    @Test
+    @Tag("long")
+    void everyPublicCallAndEveryFaultOfHostsOccurs() {
+        List<String> expected = PublicCalls.of(RaftHost.class, HostClient.class);
+        Set<String> calls = new TreeSet<>();
+        Set<Fault> faults = EnumSet.noneOf(Fault.class);
+        for (long seed = 1; seed <= MAX_SEEDS; seed++) {
+            faults.addAll(run(seed, calls).faults().keySet());
+            if (seed >= LONG_SEEDS && calls.containsAll(expected) && faults.containsAll(GroupFaults.OF_HOSTS)) {
+                break;
+            }
+        }
+
+        assertThat(calls).containsAll(expected);
+        assertThat(faults).containsAll(GroupFaults.OF_HOSTS);
+    }
+}

@@ -1,0 +1,76 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.Shards;
+import dev.coracle.testkit.internal.application.RegisterMachine;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Runs a type of the test's own on simulated hosts, as an application does. */
+class SimulatedHostsTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private static GroupType<String, String, RegisterMachine> type(Supplier<RegisterMachine> machines) {
+        return GroupType.of("registers", name -> machines.get(), Codec.utf8(), Codec.utf8());
+    }
+
+    private static void start(SimulatedHosts hosts, int... numbers) {
+        IntStream.of(numbers).forEach(hosts::start);
+        assertThat(hosts.runUntil(() -> IntStream.of(numbers).allMatch(host -> hosts.host(host) != null), LIMIT))
+                .as("%s", hosts)
+                .isTrue();
+        hosts.run(Duration.ofSeconds(1));
+    }
+
+    @Test
+    void shardsKeepTheirWritesWhenAHostJoinsAndALeaderLosesPower() {
+        var type = type(RegisterMachine::new);
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> {})) {
+            hosts.shards("carts", type, 4, Codec.utf8(), Codec.utf8());
+            start(hosts, 0, 1, 2);
+            Shards<String, String> carts = hosts.host(0).shards("carts", type);
+            assertThat(carts.of("alice").propose("add items 2").join()).isEqualTo("2");
+            int joiner = hosts.addHost();
+            start(hosts, joiner);
+
+            int leader = hosts.leader(carts.groupName(carts.indexOf("alice")));
+            hosts.crash(leader);
+            hosts.run(Duration.ofSeconds(1));
+
+            RaftHost survivor = hosts.host(leader == joiner ? 0 : joiner);
+            assertThat(survivor.shards("carts", type)
+                            .of("alice")
+                            .propose("add items 3")
+                            .join())
+                    .isEqualTo("5");
+        }
+    }
+
+    @Test
+    void aMachineThatDiffersBetweenHostsIsReportedWithItsGroup() {
+        AtomicInteger made = new AtomicInteger();
+        var type = type(() -> {
+            RegisterMachine machine = new RegisterMachine();
+            machine.apply("add items " + made.incrementAndGet());
+            return machine;
+        });
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> {})) {
+            hosts.group("orders", type, Codec.utf8(), Codec.utf8());
+            start(hosts, 0, 1, 2);
+
+            var unused = hosts.host(0).client("orders", type).propose("add items 1");
+
+            assertThatThrownBy(() -> hosts.run(Duration.ofSeconds(1)))
+                    .isInstanceOf(Violation.class)
+                    .hasMessageStartingWith("orders: command 1 has another result");
+        }
+    }
+}
