@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
+import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroup;
@@ -20,6 +21,7 @@ import dev.coracle.transport.grpc.internal.streams.GroupQueues;
 import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.Batches;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.Payload;
@@ -146,6 +148,17 @@ class HostTransportTest {
             assertThat(peer.end().getDescription()).endsWith("is not the sender 2");
         }
         assertThat(replica.inbound.messages).isEmpty();
+    }
+
+    @Test
+    void aRequestOfAMemberWithoutAHostIsRefused() throws Exception {
+        Host a = new Host(1);
+        a.attach(7);
+        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), GrpcMethods.CALL)) {
+            peer.send(Payload.of(CallRequest.CODEC, new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY)))
+                    .finish();
+            assertThat(peer.end().getDescription()).endsWith("have the id of a host as its lower half");
+        }
     }
 
     @Test

@@ -81,7 +81,13 @@ public final class CallService implements RequestDispatcher.Handler {
         if (!kind.isAccepted()) {
             return Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text());
         }
-        Verdict verdict = admission.admitCall(config.nodeOf(request.from()), request.kind(), connection);
+        long node = config.nodeOf(request.from());
+        if (node == 0 && request.from() != 0) {
+            // It would be admitted as a client, and handled as a member.
+            return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
+                    + " must be 0, or have the id of a host as its lower half");
+        }
+        Verdict verdict = admission.admitCall(node, request.kind(), connection);
         return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
     }
 
