@@ -2,6 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.ClientRoute;
@@ -10,6 +11,7 @@ import dev.coracle.internal.client.HostBackups;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.placement.RootRules;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import io.grpc.ChannelCredentials;
@@ -253,9 +255,13 @@ public final class HostClient implements AutoCloseable {
         new HostBackups(calls).writeGroup(name, out);
     }
 
-    /** Removes a host from all groups and then from the cluster, as {@link RaftHost#remove}. */
+    /**
+     * Removes a host from all groups and then from the cluster, as {@link RaftHost#remove}. May take nine times the {@link
+     * Builder#requestTimeout}, which allows for 256 groups.
+     */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
-        return rootRequests.sendVoid(new RemoveTask(hostId));
+        return rootRequests.sendVoid(
+                new RemoveTask(hostId), RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_GROUPS));
     }
 
     /** Closes this client and those of its groups. Requests that are under way fail, and may be done or not. */

@@ -8,6 +8,8 @@ import dev.coracle.internal.host.RunningHost;
 import dev.coracle.internal.hosted.LocalClient;
 import dev.coracle.internal.hosted.ReplicaSlot;
 import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.placement.RootRules;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -257,14 +259,23 @@ public final class RaftHost implements AutoCloseable {
         return root.clusterId();
     }
 
-    /** Leaves all groups and then the cluster for good, and stops, as {@link Raft#leave}. */
+    /** Leaves all groups and then the cluster for good, and stops, as {@link Raft#leave}. May take as long as {@link #remove}. */
     public CompletableFuture<@Nullable Void> leave() {
-        return root.leave();
+        long deadlineNanos = requests().deadline(removalTimeout());
+        return requests().withoutResult(reply -> host.root().departure().leave(deadlineNanos, reply));
     }
 
-    /** Removes a host from all groups and then from the cluster, as {@link Raft#remove}. */
+    /**
+     * Removes a host from all groups and then from the cluster, as {@link Raft#remove}. May take the {@link
+     * RaftHostBuilder#requestTimeout}, and as long again for every 32 groups.
+     */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
-        return root.remove(hostId);
+        return hostId == id() ? leave() : requests().sendVoid(new RemoveTask(hostId), removalTimeout());
+    }
+
+    private Duration removalTimeout() {
+        return RootRules.removalTimeout(
+                requests().timeout(), host.replicas().slots().size());
     }
 
     /** Completes when the host and all its replicas are down, as {@link Raft#stopped}. */

@@ -112,7 +112,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * @param clusterId the group's own cluster id
      * @param memberId the replica's id in the group
      * @param key names its log and its directory on this host
-     * @param firstMembers the ids of the members that founded the group; empty if it was restored
+     * @param firstMembers the ids of the members that founded the group
      */
     public record Replica(
             String group, long groupId, long clusterId, long memberId, long key, List<Long> firstMembers) {}

@@ -21,7 +21,9 @@ class HostFixtureTest {
     static final GroupType<Deposit, Long, StateMachine<Deposit, Long>> DEPOSITS = GroupType.of(
             "deposits",
             group -> new ValueStateMachine<Deposit, Long, Long>(
-                    0L, Codec.int64(), (total, deposit) -> new ValueStateMachine.Next<>(total + deposit.amount(), total)),
+                    0L,
+                    Codec.int64(),
+                    (total, deposit) -> new ValueStateMachine.Next<>(total + deposit.amount(), total)),
             Codec.records(Deposit.class),
             Codec.int64());
 
@@ -44,14 +46,18 @@ class HostFixtureTest {
                             0L, Codec.int64(), (total, deposit) -> new ValueStateMachine.Next<>(total, total)),
                     Codec.records(Reordered.class),
                     Codec.int64());
-            assertThatThrownBy(() -> hosts.start(1, hosts.alone(1).clusterName("fixture").group("deposits", reordered)))
+            assertThatThrownBy(() ->
+                            hosts.start(1, hosts.alone(1).clusterName("fixture").group("deposits", reordered)))
                     .hasMessageContaining("would be misread");
 
             RaftHost host = hosts.start(1, declare(hosts.alone(1).clusterName("fixture")));
 
             assertThat(host.client("carts/0", SUM).query(0L).join()).isEqualTo(600);
             assertThat(host.client("carts/1", SUM).query(0L).join()).isEqualTo(7);
-            assertThat(host.client("deposits", DEPOSITS).propose(new Deposit("", 0)).join()).isEqualTo(40);
+            assertThat(host.client("deposits", DEPOSITS)
+                            .propose(new Deposit("", 0))
+                            .join())
+                    .isEqualTo(40);
         }
     }
 }

@@ -9,6 +9,7 @@ import dev.coracle.Hosts.Sum;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
@@ -127,11 +128,23 @@ class RaftHostLongTest {
 
     @Test
     void aHostsClientOutlivesItsReplicaAndLeadersSpread() throws Exception {
-        hosts.startThree(builder -> builder.shards("carts", SUM, 6));
+        GroupType<Long, Long, Hosts.Sum> patient = GroupType.of(
+                "sum",
+                group -> new Hosts.Sum() {
+                    @Override
+                    public CompletableFuture<Long> queryAsync(Long question, Duration patience) {
+                        return CompletableFuture.completedFuture(question == 0 ? total : patience.toMinutes());
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        hosts.startThree(builder -> builder.shards("carts", patient, 6));
         RaftHost host = hosts.get(1);
 
         host.replica("carts/0", SUM).orElseThrow().close();
 
+        assertThat(host.client("carts/0", SUM).poll(1L, Duration.ofMinutes(50)).join())
+                .isGreaterThan(30);
         assertThat(host.client("carts/0", SUM).propose(2L).join()).isEqualTo(2);
         assertThat(host.client("carts/0", SUM).query(0L).join()).isEqualTo(2);
         Cluster.until(

@@ -99,16 +99,20 @@ final class HostRoute extends Route implements RequestOrigin {
      * A query gets all the time that is left: a leader at which a shorter try ran out would report an overload, which ends the
      * request. Only this side ends the try, and not for a query that the machine may hold back.
      */
+    private static long taskNanos(Attempt<?> attempt, long tryNanos) {
+        return attempt.task().isReadOnly() ? tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos() : tryNanos;
+    }
+
     private void callLocally(GroupCalls calls, Attempt<?> attempt, long tryNanos) {
         LeaderTask<?> task = attempt.task();
-        long leftNanos = task.isReadOnly() ? attempt.deadlineNanos() - nanoTime() : tryNanos;
+        long leftNanos = taskNanos(attempt, tryNanos);
         LocalCall call = new LocalCall(attempt, task.mayWait() ? attempt.deadlineNanos() : attempt.tryDeadlineNanos());
         overruns().enter(call);
         calls.handle(
                 RawNode.NONE, task.kind(), TaskCodec.request(task, true, Attempt.forwardedTimeout(leftNanos)), call);
     }
 
-    private void sendElsewhere(Attempt<?> attempt, long leftNanos) {
+    private void sendElsewhere(Attempt<?> attempt, long tryNanos) {
         GroupRow row = slot.row();
         List<String> addresses = row == null
                 ? List.of()
@@ -122,6 +126,8 @@ final class HostRoute extends Route implements RequestOrigin {
             return;
         }
         String address = addresses.get(Math.floorMod(turns.getAndIncrement(), addresses.size()));
+        long leftNanos = taskNanos(attempt, tryNanos);
+        long waitNanos = attempt.task().mayWait() ? leftNanos : tryNanos;
         new RemoteReply(slot.threads().threads().dependents()) {
             @Override
             protected void onReply(byte[] reply) {
@@ -133,7 +139,7 @@ final class HostRoute extends Route implements RequestOrigin {
                 Failure failure = Calls.leaderFailure(error, RawNode.NONE);
                 attempt.failed(new Failure(failure.kind(), RawNode.NONE, slot.whyNotRunning() + "; " + failure.text()));
             }
-        }.expect(TaskCalls.send(caller, row.clusterId(), address, attempt.task(), true, leftNanos));
+        }.expect(TaskCalls.sendRelayed(caller, row.clusterId(), address, attempt.task(), leftNanos, waitNanos));
     }
 
     @Override

@@ -8,10 +8,12 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.membership.NativeLeaderRules;
+import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,10 +30,19 @@ public final class RootRules extends NativeLeaderRules {
 
     private static final int MAX_NAMED_GROUPS = 5;
 
+    private static final int GROUPS_PER_TIMEOUT = 32;
+
     private final Catalogue catalogue;
 
     public RootRules(Catalogue catalogue) {
         this.catalogue = catalogue;
+    }
+
+    /** How long the removal of a host may take. Each group changes its members twice, and may have to move its leader. */
+    public static Duration removalTimeout(Duration requestTimeout, int groups) {
+        return requestTimeout.compareTo(PendingRequests.MAX_TIMEOUT) > 0
+                ? requestTimeout
+                : requestTimeout.multipliedBy(1 + groups / GROUPS_PER_TIMEOUT);
     }
 
     @Override

@@ -78,7 +78,11 @@ public final class PendingRequests {
     }
 
     public CompletableFuture<@Nullable Void> sendVoid(LeaderTask<Done> task) {
-        return withoutResult(pending -> new Attempt<>(origin.route(), task, deadline(timeout), pending).begin());
+        return sendVoid(task, timeout);
+    }
+
+    public CompletableFuture<@Nullable Void> sendVoid(LeaderTask<Done> task, Duration limit) {
+        return withoutResult(pending -> new Attempt<>(origin.route(), task, deadline(limit), pending).begin());
     }
 
     /** Adapts a callback-style request without a result to a future. */

@@ -163,7 +163,10 @@ final class HostInspections {
                 // The fault REMOVE takes hosts that run. This removes one that is gone anyway.
                 long lost = operator.lostId();
                 if (lost != 0) {
-                    check(remotely("HostClient.remove/1", () -> client.remove(lost)), nothing -> checkRemoved(lost));
+                    Duration limit = Inspections.REPORT_TIMEOUT.plus(Timing.REQUEST_TIMEOUT.multipliedBy(8));
+                    check(
+                            calls.make(remote.process(), "HostClient.remove/1", limit, () -> client.remove(lost)),
+                            nothing -> checkRemoved(lost));
                 }
             }
         }
