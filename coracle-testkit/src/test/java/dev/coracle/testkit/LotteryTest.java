@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
+import dev.coracle.GroupType;
 import dev.coracle.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -129,6 +130,28 @@ class LotteryTest {
                 .join();
         assertThat(tickets).isEqualTo(1);
         cluster.close();
+    }
+
+    @Test
+    void aShardSurvivesItsLeader() throws Exception {
+        var type = GroupType.of("lottery", name -> new Lottery(new LinkedHashSet<>()), Codec.utf8(), Codec.utf8());
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> {})) {
+            hosts.shards("draws", type, 4, Codec.utf8(), Codec.utf8());
+            for (int i = 0; i < 3; i++) {
+                hosts.start(i);
+            }
+            hosts.run(Duration.ofSeconds(2));
+            hosts.host(0).shards("draws", type).of("monday").propose("buy ada").join();
+            int survivor = (hosts.leader("draws/0") + 1) % 3;
+            hosts.crash(hosts.leader("draws/0"));
+            hosts.run(Duration.ofSeconds(5));
+            var draws = hosts.host(survivor).shards("draws", type);
+            var replica = hosts.host(survivor).replica(draws.groupName(draws.indexOf("monday")), type);
+            assertThat(replica.orElseThrow()
+                            .read(lottery -> lottery.drum.size())
+                            .join())
+                    .isEqualTo(1);
+        }
     }
 
     @Test

@@ -454,8 +454,8 @@ final class HarnessBugs {
                     "one of two voters is removed in one step",
                     COME_AND_GO,
                     "internal/membership/Reconfiguration.java",
-                    "if (removedVoters(change) == 0 ||",
-                    "if (removedVoters(change) >= 0 ||"),
+                    "if (removedVoters(change) == 0",
+                    "if (removedVoters(change) >= 0"),
             new Mutant(
                     "a request whose place was overtaken is lost at once",
                     ONCE,
