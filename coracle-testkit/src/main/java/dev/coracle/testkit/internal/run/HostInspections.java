@@ -4,6 +4,8 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.raft.RawNode;
 import dev.coracle.testkit.Invariant;
@@ -20,11 +22,12 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +41,8 @@ final class HostInspections {
     private final Operator operator;
     private final RemoteClient<HostClient> remote;
 
-    /** The highest log index that any group has acknowledged. */
-    private final LongSupplier acknowledged;
+    /** The highest log index that a group has acknowledged. */
+    private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
 
     private final SplittableRandom random;
     private long clusterId;
@@ -49,7 +52,7 @@ final class HostInspections {
             HostCluster cluster,
             Operator operator,
             RemoteClient<HostClient> remote,
-            LongSupplier acknowledged,
+            ToLongFunction<HostedGroup<?, ?>> acknowledged,
             SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -81,7 +84,7 @@ final class HostInspections {
         SimProcess process = processes.process(number);
         HostedGroup<?, ?> group =
                 cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
-        switch (random.nextInt(11)) {
+        switch (random.nextInt(14)) {
             case 0 ->
                 check(
                         calls.block(process, "RaftHost.status/0", Timing.REQUEST_TIMEOUT, host::status),
@@ -118,15 +121,26 @@ final class HostInspections {
                             nothing -> {});
                 }
             }
-            case 6 -> checkIdentity(number, host);
+            case 6 -> {
+                checkIdentity(number, host);
+                checkGroups(number, host, group);
+            }
             case 7 -> backUp(process, host);
+            case 8 -> backUp(group);
+            case 9 -> check(cluster.call(number, "RaftHost.statusAsync/0", host::statusAsync), this::checkStatus);
+            case 10 ->
+                check(
+                        calls.make(process, "RaftHost.reports/0", Inspections.REPORT_TIMEOUT, host::reports),
+                        reports -> checkMembers(
+                                reports.stream().map(MemberReport::member).toList()));
             default -> inspectRemotely(host);
         }
     }
 
     private void backUp(SimProcess process, RaftHost host) {
         HostClient client = random.nextBoolean() ? remote.get() : null;
-        long before = acknowledged.getAsLong();
+        long before =
+                cluster.hostedGroups().stream().mapToLong(acknowledged).max().orElse(0);
         CallTracker.Blocking<Long> call = () -> {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             if (client == null) {
@@ -145,6 +159,34 @@ final class HostInspections {
                         index >= before,
                         "a backup of all groups ends at index " + index + ", and " + before
                                 + " was acknowledged before the call"));
+    }
+
+    private void backUp(HostedGroup<?, ?> group) {
+        HostClient client = remote.get();
+        long before = acknowledged.applyAsLong(group);
+        check(
+                calls.block(remote.process(), "HostClient.backupGroup/2", Inspections.SAVE_TIMEOUT, () -> {
+                    ByteArrayOutputStream out = new ByteArrayOutputStream();
+                    client.backupGroup(group.name(), out);
+                    return Application.lastIndexIn(out.toByteArray());
+                }),
+                index -> require(
+                        Invariant.BACKUP_COMPLETE,
+                        index >= before,
+                        "a backup of " + group.name() + " ends at index " + index + ", and " + before
+                                + " was acknowledged before the call"));
+    }
+
+    /** Checks that a host lists a group whose replica runs, and hands out that replica. */
+    private void checkGroups(int number, RaftHost host, HostedGroup<?, ?> group) {
+        Stream.of("groups/0", "replica/1").forEach(name -> calls.note("RaftHost." + name));
+        Raft<?, ?, ?> running = group.member(number);
+        require(
+                Invariant.OWN_INVARIANTS,
+                running == null
+                        || (host.groups().containsKey(group.name())
+                                && host.replica(group.name()).map(Raft::id).equals(Optional.of(running.id()))),
+                "host " + number + " runs a replica of " + group.name() + ", and does not hand it out");
     }
 
     private void inspectRemotely(RaftHost host) {
@@ -203,7 +245,15 @@ final class HostInspections {
     }
 
     private void checkIdentity(int number, RaftHost host) {
-        Stream.of("id/0", "raftAddress/0", "members/0", "clusterName/0", "clusterId/0", "stopped/0", "replica/2")
+        Stream.of(
+                        "id/0",
+                        "raftAddress/0",
+                        "members/0",
+                        "clusterName/0",
+                        "clusterId/0",
+                        "stopped/0",
+                        "replica/2",
+                        "certificateExpiry/0")
                 .forEach(name -> calls.note("RaftHost." + name));
         checkMembers(host.members());
         clusterId = clusterId == 0 ? host.clusterId() : clusterId;
@@ -211,6 +261,7 @@ final class HostInspections {
                 Invariant.CLUSTERS_APART,
                 host.clusterId() == clusterId
                         && !host.clusterName().isEmpty()
+                        && host.certificateExpiry().isEmpty()
                         && host.raftAddress().equals(processes.address(number)),
                 "host " + number + " belongs to the cluster " + host.clusterId() + " of " + host.members());
     }

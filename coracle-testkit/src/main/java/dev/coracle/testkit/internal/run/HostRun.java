@@ -142,8 +142,12 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                         types.apply(shared.gateways().remote().process().host()));
     }
 
-    private long acknowledgedIndex() {
-        return loads.stream().mapToLong(GroupLoad::acknowledgedIndex).max().orElse(0);
+    private long acknowledgedIndex(HostedGroup<?, ?> group) {
+        return loads.stream()
+                .filter(load -> load.group().equals(group))
+                .mapToLong(GroupLoad::acknowledgedIndex)
+                .max()
+                .orElse(0);
     }
 
     private boolean declareLater() {
