@@ -45,7 +45,7 @@ class HostMembershipTest {
     /** Returns the host's id. */
     private long start(int number, RaftHostBuilder builder) throws Exception {
         // An election that a busy machine causes would leave the leaders uneven.
-        builder.tickInterval(Duration.ofMillis(50));
+        builder.tickInterval(Duration.ofMillis(50)).electionTicks(30);
         RaftHost host = hosts.start(number, builder.shards("sums", SUM, SHARDS));
         running.put(host.id(), host);
         return host.id();

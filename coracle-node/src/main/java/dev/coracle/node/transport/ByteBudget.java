@@ -30,6 +30,7 @@ public final class ByteBudget {
     /** The shares that wait for room, oldest first. Each held nothing when it was refused. */
     private final ArrayDeque<Share> waiting = new ArrayDeque<>();
 
+    /** Creates a budget of {@code size} bytes, of which nothing is used. */
     public ByteBudget(long size) {
         this.size = size;
     }
