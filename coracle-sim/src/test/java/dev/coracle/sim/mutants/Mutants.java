@@ -973,7 +973,7 @@ final class Mutants {
                     "thesis §10.2.1",
                     "internal/storage/StorageWriter.java",
                     "if (mustSync) {",
-                    "if (mustSync && bytes < 0) {"),
+                    "if (mustSync && maxBatchBytes < 0) {"),
             node(
                     "answers without entries leave before the sync",
                     "thesis §10.2.1, trap 5",
