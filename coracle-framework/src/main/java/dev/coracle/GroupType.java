@@ -70,12 +70,19 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
             Codec<R> results) {
         return new GroupType<>(new TypeSettings<C, R, S>(
                 GroupNames.require("type", name),
-                services,
+                (group, world) -> partsOf(services.apply(group, world)),
                 isService,
                 new Settings<>(
                         Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(results, "results")),
                 List.of(),
                 isService));
+    }
+
+    private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> TypeSettings.Parts<C, S> partsOf(
+            GroupService<C, R, S> service) {
+        Objects.requireNonNull(service, "the function of the type returned no service");
+        S machine = Objects.requireNonNull(service.machine(), "the function of the type returned no machine");
+        return new TypeSettings.Parts<>(machine, service, service::check);
     }
 
     /** The name that the hosts record for each group of this type. */
@@ -158,7 +165,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
                         type.listeners().stream(), Stream.of(Objects.requireNonNull(listeners, "listeners")))
                 .toList();
         return new GroupType<>(
-                new TypeSettings<>(name(), type.services(), type.isService(), type.template(), all, type.ownApplier()));
+                new TypeSettings<>(name(), type.parts(), type.isService(), type.template(), all, type.ownApplier()));
     }
 
     /**
@@ -166,15 +173,15 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * For a few groups on which others depend, such as locks. By default the host's groups share a pool.
      */
     public GroupType<C, R, S> ownApplier(boolean value) {
-        return new GroupType<>(new TypeSettings<>(
-                name(), type.services(), type.isService(), type.template(), type.listeners(), value));
+        return new GroupType<>(
+                new TypeSettings<>(name(), type.parts(), type.isService(), type.template(), type.listeners(), value));
     }
 
     private GroupType<C, R, S> with(Consumer<RaftBuilder<C, R, S>> change) {
         Settings<C, R, S> changed = type.template().copy();
         change.accept(new RaftBuilder<>(changed));
         return new GroupType<>(new TypeSettings<>(
-                name(), type.services(), type.isService(), changed, type.listeners(), type.ownApplier()));
+                name(), type.parts(), type.isService(), changed, type.listeners(), type.ownApplier()));
     }
 
     TypeSettings<C, R, S> settings() {

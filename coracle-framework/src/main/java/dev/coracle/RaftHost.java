@@ -120,15 +120,21 @@ public final class RaftHost implements AutoCloseable {
      */
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
             String name, GroupType<C, R, S> type) {
-        return replica(name, type).map(replica -> replica.engine().settings().service);
+        return replica(name, type).map(replica -> serviceOf(replica.engine()));
     }
 
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void startService(
             GroupEngine<C, R, S> engine) {
-        GroupService<C, R, S> service = engine.settings().service;
+        GroupService<C, R, S> service = serviceOf(engine);
         if (service != null) {
             service.start(new Raft<>(engine, true));
         }
+    }
+
+    @SuppressWarnings("unchecked") // The service and the settings come from one GroupType.
+    private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> @Nullable
+            GroupService<C, R, S> serviceOf(GroupEngine<C, R, S> engine) {
+        return (GroupService<C, R, S>) engine.settings().service;
     }
 
     /**

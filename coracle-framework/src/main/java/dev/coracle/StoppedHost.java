@@ -79,7 +79,7 @@ public final class StoppedHost implements AutoCloseable {
             return new GroupTraits(
                     type.name(),
                     type.template().kind,
-                    type.services().apply(name, world).machine() instanceof DiskStateMachine);
+                    type.parts().apply(name, world).machine() instanceof DiskStateMachine);
         }
     }
 

@@ -3,7 +3,6 @@ package dev.coracle.internal.settings;
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryFormatter;
-import dev.coracle.GroupService;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.Member;
 import dev.coracle.RaftListener;
@@ -104,8 +103,8 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** The name of a hosted replica's group; empty for a single member and for the root group of a host. */
     public String group = "";
 
-    /** What a library runs with a hosted replica, if anything. */
-    public @Nullable GroupService<C, R, S> service;
+    /** The {@code GroupService} of a hosted replica, if it has one. Only the API knows its type, which leads to {@code Raft}. */
+    public @Nullable Object service;
 
     public Duration requestTimeout = Duration.ofSeconds(5);
     public Duration tickInterval = Duration.ofMillis(100);

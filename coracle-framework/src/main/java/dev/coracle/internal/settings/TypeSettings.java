@@ -1,27 +1,27 @@
 package dev.coracle.internal.settings;
 
-import dev.coracle.GroupService;
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of a {@code GroupType}.
  *
- * @param services creates what has a replica's machine, from the group's name and the host's world
- * @param isService false if that has nothing but the machine
+ * @param parts creates the application's parts of a replica, from the group's name and the host's world
+ * @param isService whether those include a service
  * @param template the codecs, checks, limits and kind; it has no machine
  * @param listeners each creates a listener from a group's name
  * @param ownApplier whether each replica has a thread for its machine
  */
 public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine<C, R>>(
         String name,
-        BiFunction<String, World, GroupService<C, R, S>> services,
+        BiFunction<String, World, Parts<C, S>> parts,
         boolean isService,
         Settings<C, R, S> template,
         List<Function<String, ? extends RaftListener>> listeners,
@@ -29,18 +29,19 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
     /** Lower than a single member's default, since the logs of all groups share one disk. */
     private static final long SNAPSHOT_ENTRIES = 5_000;
 
+    /** A replica's machine, and the service that it belongs to with that service's check of commands. */
+    public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
+
     /** Creates the machine and the listeners of a replica. Runs the application's code. */
     public Settings<C, R, S> newReplica(String group, Settings<?, ?, ?> host, World world) {
-        GroupService<C, R, S> service =
-                Objects.requireNonNull(services.apply(group, world), "the function of the type returned no service");
-        S machine = Objects.requireNonNull(service.machine(), "the function of the type returned no machine");
-        Settings<C, R, S> replica = template.forReplica(machine, host);
+        Parts<C, S> created = parts.apply(group, world);
+        Settings<C, R, S> replica = template.forReplica(created.machine(), host);
         replica.group = group;
         if (isService) {
-            replica.service = service;
+            replica.service = created.service();
             replica.commandCheck = command -> {
                 template.commandCheck.accept(command);
-                service.check(command);
+                created.check().accept(command);
             };
         }
         if (replica.snapshotEntries == 0 && !replica.isOnDisk()) {
