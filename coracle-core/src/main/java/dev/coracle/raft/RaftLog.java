@@ -15,6 +15,7 @@ final class RaftLog {
     private final Log log;
     private final RaftObserver observer;
     private final Unstable unstable;
+    private final ConfChangeIndexes confChanges;
 
     /** How many encoded bytes of committed entries may be handed out and not applied. At least 1. */
     private long maxApplyingSize;
@@ -45,6 +46,7 @@ final class RaftLog {
         this.log = log;
         this.observer = observer;
         unstable = new Unstable(storage.lastIndex() + 1, log);
+        confChanges = new ConfChangeIndexes(storage.lastIndex());
         committed = storage.firstIndex() - 1;
         applying = committed;
         applied = committed;
@@ -173,6 +175,7 @@ final class RaftLog {
                 throw log.fatal("after(%d) is out of range [committed(%d)]", after, committed);
             }
             unstable.truncateAndAppend(entries);
+            confChanges.appended(entries, applied);
         }
         return lastIndex();
     }
@@ -322,6 +325,7 @@ final class RaftLog {
         committed = snapshot.index();
         fetchingCommitted = false;
         unstable.restore(snapshot);
+        confChanges.forgetFrom(0);
         observer.onCommit(committed);
         observer.onSnapshotRestored(snapshot.index(), snapshot.term());
     }
@@ -335,24 +339,22 @@ final class RaftLog {
         return slice(index, lastIndex() + 1, maxSize, fetch);
     }
 
-    /** Whether an entry in [low, high) changes the configuration. Reads in pages, so that memory stays bounded. */
+    /**
+     * Whether an unapplied entry in [low, high) changes the configuration. Only entries from before the start are read,
+     * each at most once, and in pages so that memory stays bounded.
+     */
     boolean anyConfChange(long low, long high) {
-        long next = low;
-        while (next < high) {
-            List<Entry> page;
+        long next = Math.max(confChanges.unreadFrom(), Math.max(applied + 1, firstIndex()));
+        long end = Math.min(high, confChanges.unreadEnd());
+        while (next < end && !confChanges.anyIn(low, high)) {
             try {
-                page = slice(next, high, maxApplyingSize);
+                confChanges.read(slice(next, end, maxApplyingSize));
             } catch (CompactedException compacted) {
                 throw log.fatal("error scanning unapplied entries [%d, %d): %s", low, high, compacted.getMessage());
             }
-            for (int i = 0; i < page.size(); i++) {
-                if (page.get(i).type() != EntryType.NORMAL) {
-                    return true;
-                }
-            }
-            next += page.size();
+            next = confChanges.unreadFrom();
         }
-        return false;
+        return confChanges.anyIn(low, high);
     }
 
     /** The entries in [low, high), at most {@code maxSize} bytes of them but at least one. */

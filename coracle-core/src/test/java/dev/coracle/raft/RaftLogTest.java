@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.raft.Storage.CompactedException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -380,5 +384,50 @@ class RaftLogTest {
         assertThat(log.term(2)).isEqualTo(Storage.COMPACTED);
         assertThat(log.unstable().offset()).isEqualTo(5);
         assertThat(log.append(entries(6, 5))).isEqualTo(6);
+    }
+
+    @Test
+    void changesAreFoundWithoutReadingAnEntryTwice() throws Exception {
+        for (int seed = 0; seed < 300; seed++) {
+            Random random = new Random(seed);
+            List<Entry> model = randomEntries(random, 1, 1);
+            MemoryStorage stored = new MemoryStorage();
+            stored.append(model);
+            Set<Long> unread = new HashSet<>(model.stream().map(Entry::index).toList());
+            Storage storage = (Storage) Proxy.newProxyInstance(
+                    Storage.class.getClassLoader(), new Class<?>[] {Storage.class}, (proxy, method, arguments) -> {
+                        Object result = method.invoke(stored, arguments);
+                        if (result instanceof List<?> page) {
+                            page.forEach(entry -> assertThat(unread.remove(((Entry) entry).index()))
+                                    .isTrue());
+                        }
+                        return result;
+                    });
+            RaftLog log = log(storage, 1 + random.nextInt(30));
+            for (int term = 2; term < 12; term++) {
+                int low = random.nextInt((int) log.applied(), model.size() + 1);
+                int high = random.nextInt(low, model.size() + 1);
+                assertThat(log.anyConfChange(low + 1, high + 1))
+                        .as("seed " + seed)
+                        .isEqualTo(
+                                model.subList(low, high).stream().anyMatch(entry -> entry.type() != EntryType.NORMAL));
+
+                log.commitTo(random.nextInt(low + 1));
+                log.appliedTo(log.committed(), 0);
+                int kept = random.nextInt((int) log.committed(), model.size() + 1);
+                model.subList(kept, model.size()).clear();
+                model.addAll(randomEntries(random, kept + 1, term));
+                log.append(List.copyOf(model.subList(kept, model.size())));
+            }
+        }
+    }
+
+    private static List<Entry> randomEntries(Random random, long first, long term) {
+        List<Entry> entries = new ArrayList<>();
+        for (int i = random.nextInt(20); i >= 0; i--) {
+            EntryType type = random.nextInt(8) == 0 ? EntryType.CONF_CHANGE : EntryType.NORMAL;
+            entries.add(new Entry(term, first + entries.size(), type, null));
+        }
+        return entries;
     }
 }

@@ -428,7 +428,7 @@ public final class StoredLog implements Storage {
 
     /**
      * {@inheritDoc} This blocks on the disk if the entries are not cached. The Raft core calls it only before an
-     * election.
+     * election, for entries that are unapplied since the start.
      */
     @Override
     public List<Entry> entries(long low, long high, long maxSize) throws CompactedException, UnavailableException {
