@@ -185,8 +185,11 @@ class RaftifyMemberTest {
         assertThat(three.propose("a").join()).isEqualTo(1);
         Cluster.handOver(three, 2);
         assertThat(three.propose("b").join()).isEqualTo(2);
-        two.transferTo(3);
-        Cluster.until("ours leads", () -> three.leader().map(Member::id).orElse(0L) == 3);
+        Cluster.until("ours leads", () -> {
+            // The fake gives a transfer up after its short election timeout.
+            two.transferTo(3);
+            return three.leader().map(Member::id).orElse(0L) == 3;
+        });
         assertThat(three.propose("c").join()).isEqualTo(3);
         Cluster.handOver(three, 1);
         assertThat(three.propose("d").join()).isEqualTo(4);
