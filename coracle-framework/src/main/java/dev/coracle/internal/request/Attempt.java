@@ -27,14 +27,21 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     /** How often a command that may have been applied is sent again after the leader's check has refused it: about 2 s. */
     private static final int MAX_REFUSALS = 10;
 
+    /** Created in advance, since it is needed when the heap is full. */
+    private static final Failure SEND_FAILED =
+            Replies.failure(Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
+
     private final Route route;
     private final long number;
     private final LeaderTask<T> task;
     private final long deadlineNanos;
     private final Reply<? super T> reply;
 
-    /** Guarded by this. */
+    /** Guarded by this, like {@link #ended}. */
     private boolean parked;
+
+    /** Whether the caller has its reply. A try whose sending has thrown may still be answered afterwards. */
+    private boolean ended;
 
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
@@ -77,7 +84,13 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         } else if (route.hasStopped()) {
             failed(route.notRunning());
         } else {
-            route.send(this, lastTry ? leftNanos : tryTimeoutNanos);
+            try {
+                route.send(this, lastTry ? leftNanos : tryTimeoutNanos);
+            } catch (RuntimeException | Error e) {
+                // The thread may be a timer or the network, whose handling of the error knows nothing of this request.
+                end(SEND_FAILED, false);
+                throw e;
+            }
         }
     }
 
@@ -151,7 +164,20 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     @Override
     public void done(T result) {
-        reply.done(result);
+        if (maybeEnd()) {
+            reply.done(result);
+        }
+    }
+
+    /** Returns true to only one caller. */
+    private synchronized boolean maybeEnd() {
+        boolean first = !ended;
+        ended = true;
+        return first;
+    }
+
+    private synchronized boolean hasEnded() {
+        return ended;
     }
 
     @Override
@@ -161,7 +187,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     @Override
     public void failed(Failure failure) {
-        if (!mayRetry(failure)) {
+        if (hasEnded() || !mayRetry(failure)) {
             end(failure, false);
             return;
         }
@@ -252,6 +278,9 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     /** Reports the failure of the last try, with a certainty that holds for all tries. */
     private void end(Failure failure, boolean refusedByLog) {
+        if (!maybeEnd()) {
+            return;
+        }
         Failure earlier = lastUnknown;
         boolean refusedQuery = task.isReadOnly() && failure.certainty() == Failure.Certainty.NOT_DONE;
         if (refusedByLog) {

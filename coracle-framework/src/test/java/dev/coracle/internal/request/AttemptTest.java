@@ -13,6 +13,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.SessionId;
 import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.SessionWindow;
@@ -57,12 +58,13 @@ class AttemptTest {
         }
     }
 
-    /** Answers each try from a list, whose last answer is repeated. */
+    /** Answers each try from a list, whose last answer is repeated. Throws if the list is empty. */
     private static final class Script extends Route implements RequestOrigin {
         private final Queue<byte[]> answers = new ArrayDeque<>();
         private final List<Long> tryNanos = new ArrayList<>();
         private long firstTryNanos = Long.MAX_VALUE;
         private long nowNanos;
+        private Attempt<?> interrupted;
 
         void answer(byte[]... next) {
             answers.clear();
@@ -72,6 +74,10 @@ class AttemptTest {
         @Override
         public <T> void send(Attempt<T> attempt, long leftNanos) {
             tryNanos.add(leftNanos);
+            if (answers.isEmpty()) {
+                interrupted = attempt;
+                throw new OutOfMemoryError("while sending");
+            }
             attempt.onReply(answers.size() > 1 ? answers.remove() : answers.element(), 1);
         }
 
@@ -210,5 +216,22 @@ class AttemptTest {
             assertThat(session.propose("x")).isCompletedWithValue(7L);
         }
         assertThat(certainty(session.propose("expired"))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void anErrorWhileSendingEndsTheRequestOnce() {
+        List<Object> replies = new ArrayList<>();
+        Attempt<Long> attempt = new Attempt<>(
+                script,
+                new ProposeTask<>(new byte[1], Codec.int64()),
+                1_000_000_000,
+                Replies.of(replies::add, failure -> replies.add(failure.certainty())));
+
+        assertThat(catchThrowable(attempt::begin)).isInstanceOf(OutOfMemoryError.class);
+        script.interrupted.onReply(RESULT, 1);
+        script.interrupted.failed(failure(Failure.Kind.NOT_LEADER));
+
+        assertThat(replies).containsExactly(Failure.Certainty.UNKNOWN);
+        assertThat(script.tryNanos).hasSize(1);
     }
 }
