@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,9 +44,14 @@ public final class ShapeFile {
         this(disk, directory, NAME);
     }
 
-    /** The file {@code shape-TYPE}, for a host's groups of one type. */
+    /**
+     * The file {@code shape-TYPE}, for a host's groups of one type. Capitals and dots are escaped, because a file system may
+     * ignore case, and a name that ends in {@code .tmp} would be another type's temporary file.
+     */
     public static ShapeFile ofType(Disk disk, DataDirectory directory, String type) {
-        return new ShapeFile(disk, directory, NAME + "-" + type);
+        String escaped =
+                type.replaceAll("[A-Z]", "!$0").toLowerCase(Locale.ROOT).replace('.', '+');
+        return new ShapeFile(disk, directory, NAME + "-" + escaped);
     }
 
     private ShapeFile(Disk disk, DataDirectory directory, String name) {

@@ -7,7 +7,6 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.Attempt;
@@ -89,7 +88,7 @@ final class HostRoute extends Route implements RequestOrigin {
             sendElsewhere(attempt, leftNanos);
         } else if (kind == CallKind.QUERY || kind == CallKind.REQUIRE_VERSION || local.settings().service != null) {
             // A client's task of these kinds cannot be performed as it is, and a service must check each command.
-            callLocally(local.calls(), attempt, leftNanos);
+            callLocally(new ReplicaCalls(local.calls(), slot.threads().queue()), attempt, leftNanos);
         } else {
             local.route().send(attempt, leftNanos);
         }
@@ -103,7 +102,7 @@ final class HostRoute extends Route implements RequestOrigin {
         return attempt.task().isReadOnly() ? tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos() : tryNanos;
     }
 
-    private void callLocally(GroupCalls calls, Attempt<?> attempt, long tryNanos) {
+    private void callLocally(ReplicaCalls calls, Attempt<?> attempt, long tryNanos) {
         LeaderTask<?> task = attempt.task();
         long leftNanos = taskNanos(attempt, tryNanos);
         LocalCall call = new LocalCall(attempt, task.mayWait() ? attempt.deadlineNanos() : attempt.tryDeadlineNanos());
