@@ -7,10 +7,15 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +43,15 @@ final class Hosts {
     /** The workers that get no turns. */
     Predicate<Worker> hangs = worker -> false;
 
+    /** The groups whose state machines block inside {@code apply}, each on a thread of its own, until {@link #unblock}. */
+    IntPredicate blocks = group -> false;
+
     long nowNanos;
     long turns;
+
+    private final CompletableFuture<Void> unblocked = new CompletableFuture<>();
+    private final Semaphore blockedOrDone = new Semaphore(0);
+    private final Map<Worker, CompletableFuture<Integer>> blocked = new HashMap<>();
 
     private final int groups;
     private final List<RaftNode> nodes = new ArrayList<>();
@@ -92,7 +104,7 @@ final class Hosts {
                 new MemoryLogStore(snapshots, 1L << 30),
                 snapshots,
                 new Link(group),
-                new Machine(),
+                new Machine(group),
                 new Random(1_000L * host + group)::nextInt,
                 CODEC);
         nodes.add(node);
@@ -109,23 +121,51 @@ final class Hosts {
         return outcome;
     }
 
+    private boolean isStuck(Worker worker) {
+        return hangs.test(worker) || blocked.containsKey(worker);
+    }
+
+    private int turn(Worker worker) {
+        if (!blocks.test(worker.group) || !worker.agent.name().equals("apply")) {
+            return worker.agent.doWork(nowNanos);
+        }
+        CompletableFuture<Integer> work = new CompletableFuture<>();
+        new Thread(() -> {
+                    work.complete(worker.agent.doWork(nowNanos));
+                    blockedOrDone.release();
+                })
+                .start();
+        blockedOrDone.acquireUninterruptibly();
+        if (!work.isDone()) {
+            blocked.put(worker, work);
+        }
+        return work.getNow(1);
+    }
+
+    void unblock() {
+        blocks = group -> false;
+        unblocked.complete(null);
+        blocked.values().forEach(CompletableFuture::join);
+        blocked.clear();
+    }
+
     void run(long nanos) {
         long endNanos = nowNanos + nanos;
         long lastTurn = turns + 1_000_000;
         while (nowNanos < endNanos) {
             long nextNanos = endNanos;
             for (Worker worker : workers) {
-                if (!hangs.test(worker) && (worker.woken || worker.dueNanos <= nowNanos)) {
+                if (!isStuck(worker) && (worker.woken || worker.dueNanos <= nowNanos)) {
                     turns++;
                     worker.woken = false;
-                    boolean worked = worker.agent.doWork(nowNanos) > 0;
+                    boolean worked = turn(worker) > 0;
                     worker.woken |= worked;
                     worker.dueNanos = nowNanos + Math.min(worker.agent.restNanos(nowNanos), 1_000 * SECOND_NANOS);
                 }
             }
             for (Worker worker : workers) {
                 nextNanos =
-                        hangs.test(worker) ? nextNanos : Math.min(nextNanos, worker.woken ? nowNanos : worker.dueNanos);
+                        isStuck(worker) ? nextNanos : Math.min(nextNanos, worker.woken ? nowNanos : worker.dueNanos);
             }
             if (turns > lastTurn) {
                 throw new AssertionError("a worker spins");
@@ -186,9 +226,19 @@ final class Hosts {
         public void close() {}
     }
 
-    private static final class Machine implements StateMachine {
+    private final class Machine implements StateMachine {
+        private final int group;
+
+        Machine(int group) {
+            this.group = group;
+        }
+
         @Override
         public @Nullable Object apply(long index, long term, byte[] data) {
+            if (blocks.test(group)) {
+                blockedOrDone.release();
+                unblocked.join();
+            }
             return null;
         }
 

@@ -91,6 +91,24 @@ class SharedLimitsTest {
     }
 
     @Test
+    void machinesThatBlockWithMoreThanTheBudgetLeaveRoomForTheLargestEntry() {
+        hosts.blocks = group -> group < GROUPS - 1;
+        for (int group = 0; group < GROUPS - 1; group++) {
+            hosts.propose(group, LARGEST);
+            hosts.run(TICK_NANOS);
+        }
+        hosts.run(3 * TICK_NANOS);
+        assertThat(hosts.limits.get(0).budgets.applying().used()).isGreaterThan(2 * HEAP_BYTES / 16);
+
+        Hosts.Outcome<?> outcome = hosts.propose(GROUPS - 1, LARGEST);
+        hosts.run(MOMENT_NANOS);
+
+        assertThat(outcome.done).as(String.valueOf(outcome.failure)).isTrue();
+        hosts.unblock();
+        assertSettled();
+    }
+
+    @Test
     void proposalsThatWaitForRoomAreWoken() {
         List<Hosts.Outcome<?>> outcomes = IntStream.range(0, 15)
                 .<Hosts.Outcome<?>>mapToObj(group -> hosts.propose(group, LARGEST))

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A share may grow to a quarter of what the other shares have left. So groups that hang or are flooded leave room
  * for the others, and groups that are equally busy get equal parts. Two exceptions keep every group going: a share may
- * always hold a few small items, and an empty share may take one item of any size unless the budget is used up.
+ * always hold a few small items, and an empty share may take one item of any size unless the budget is used up. What
+ * hanging owners hold does not count for the latter, up to a limit, since nobody knows when they will release it.
  */
 public final class ByteBudget {
     /** What each share may hold even if the budget is used up. */
@@ -21,11 +22,17 @@ public final class ByteBudget {
      */
     private static final int MIN_ITEMS = 16;
 
+    /** Hanging owners may hold this many times the size without blocking the others. */
+    private static final int MAX_HANGING_SIZES = 3;
+
     // Guarded by this.
     private long size;
 
     /** The sum of what the shares hold. */
     private long used;
+
+    /** The part of {@link #used} that belongs to hanging owners. */
+    private long hanging;
 
     /** The shares that wait for room, oldest first. Each held nothing when it was refused. */
     private final ArrayDeque<Share> waiting = new ArrayDeque<>();
@@ -66,8 +73,23 @@ public final class ByteBudget {
         return Math.max(0, limit(share) - share.held + share.reserved);
     }
 
+    private synchronized boolean isUsedUp() {
+        return used - Math.min(hanging, MAX_HANGING_SIZES * size) >= size;
+    }
+
+    private void setHanging(Share share, boolean hangs) {
+        synchronized (this) {
+            if (share.hangs == hangs) {
+                return;
+            }
+            share.hangs = hangs;
+            hanging += hangs ? share.held : -share.held;
+        }
+        serveWaiting();
+    }
+
     private synchronized boolean tryTake(Share share, long bytes) {
-        boolean fits = share.held + bytes <= limit(share) || (share.held == 0 && used < size && waiting.isEmpty());
+        boolean fits = share.held + bytes <= limit(share) || (share.held == 0 && !isUsedUp() && waiting.isEmpty());
         if (fits) {
             add(share, bytes);
         }
@@ -100,6 +122,7 @@ public final class ByteBudget {
             Check.that(share.held + bytes >= 0, "%d bytes are released, but %d are held", -bytes, share.held);
             share.held += bytes;
             used += bytes;
+            hanging += share.hangs ? bytes : 0;
         }
     }
 
@@ -144,7 +167,7 @@ public final class ByteBudget {
     }
 
     private synchronized @Nullable Share reserveForNext() {
-        Share next = used < size ? waiting.pollFirst() : null;
+        Share next = isUsedUp() ? null : waiting.pollFirst();
         if (next != null) {
             add(next, next.wanted);
             next.reserved += next.wanted;
@@ -170,6 +193,7 @@ public final class ByteBudget {
         /** What the owner waits for. Positive exactly while this share is in the budget's queue. */
         private long wanted;
 
+        private boolean hangs;
         private boolean closed;
 
         private Share(@Nullable ByteBudget budget, Runnable wake) {
@@ -223,6 +247,13 @@ public final class ByteBudget {
         public void releaseReserved() {
             if (budget != null) {
                 budget.releaseReserved(this);
+            }
+        }
+
+        /** Says whether the owner hangs, and so cannot release what it holds. */
+        public void setHanging(boolean value) {
+            if (budget != null) {
+                budget.setHanging(this, value);
             }
         }
 

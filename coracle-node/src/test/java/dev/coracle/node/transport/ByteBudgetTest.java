@@ -68,4 +68,16 @@ class ByteBudgetTest {
 
         assertThat(budget.used()).isEqualTo(0);
     }
+
+    @Test
+    void hangingSharesBlockTheOthersOnlyAtFourTimesTheSize() {
+        int admitted = 0;
+        for (ByteBudget.Share share = open("any"); share.takeOrWait(ITEM); share = open("waiting")) {
+            share.setHanging(true);
+            admitted++;
+        }
+
+        assertThat(admitted).isEqualTo(64);
+        assertThat(woken).isEmpty();
+    }
 }

@@ -51,6 +51,11 @@ public final class ApplierActivity {
         thread.lazySet(null);
     }
 
+    /** Tells whether a thread is in the state machine. If not, its work may be waiting for a thread. */
+    public boolean isInCall() {
+        return thread.get() != null;
+    }
+
     public long steps() {
         return steps.get();
     }

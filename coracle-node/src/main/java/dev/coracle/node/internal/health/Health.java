@@ -87,6 +87,11 @@ public final class Health {
         }
     }
 
+    /** Tells whether the state machine has been in one call since the last tick but one. */
+    public boolean isInLongCall() {
+        return stalledTicks > 1 && activity.isInCall();
+    }
+
     private boolean applierHangs() {
         return stalledTicks > HANG_TIMEOUTS * electionTicks;
     }

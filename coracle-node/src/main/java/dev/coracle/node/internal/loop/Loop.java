@@ -349,6 +349,7 @@ public final class Loop extends NodeAgent {
     /** Gives back what the node holds of its host's budgets, or keeps in memory outside them, without needing it. */
     private void returnUnusedMemory() {
         shares.releaseReserved();
+        shares.applying.setHanging(health.isInLongCall());
         proposals.dropEnded();
         compaction.shrinkCache(nodeState.applied());
     }
