@@ -195,6 +195,8 @@ public enum Fault {
     ROTTEN_GROUP_FILE,
     /** All messages of the root group are lost for a while, so that it has no majority. The other groups must still serve. */
     SILENT_ROOT,
+    /** One group's state machine hangs on all hosts, while requests pile up for it. Another group must still serve. */
+    HANGING_GROUP,
     /** The hosts declare further groups, and are restarted one after the other. */
     NEW_GROUPS
 }

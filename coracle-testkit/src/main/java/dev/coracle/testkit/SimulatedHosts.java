@@ -4,6 +4,9 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.store.Store;
+import dev.coracle.store.internal.member.StoreService;
+import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
@@ -55,6 +58,24 @@ public final class SimulatedHosts implements AutoCloseable {
             throw new IllegalArgumentException("count: " + count + " must be greater than 0");
         }
         return declare(name, type, count, commands, results);
+    }
+
+    /** Makes the hosts that start from now on declare the store, which {@link #openStore} then opens. */
+    public SimulatedHosts store() {
+        return group(Store.GROUP, StoreService.TYPE, Wire.REQUESTS, Wire.REPLIES);
+    }
+
+    /**
+     * Opens the store on a host, as {@link Store.Builder#on} does, but in simulated time.
+     *
+     * @throws IllegalStateException if the host does not run
+     */
+    public Store openStore(int host) {
+        RaftHost started = host(host);
+        if (started == null) {
+            throw new IllegalStateException("host: " + host + " must have finished starting" + cluster);
+        }
+        return Store.builder().world(processes.process(host).world()).on(started);
     }
 
     private <C, R extends @Nullable Object> SimulatedHosts declare(

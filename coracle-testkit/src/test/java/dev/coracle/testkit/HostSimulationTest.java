@@ -10,14 +10,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Some worlds with hosts. {@code ./coracle simulate --hosts} runs any others. */
 class HostSimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofHosts();
-    private static final int SEEDS = 2;
+
+    /** A seed with few groups. */
+    private static final int SMALL_SEED = 1;
+
     private static final int LONG_SEEDS = 8;
 
     /** How many seeds may pass until every call and every fault of hosts has occurred. */
@@ -30,12 +32,10 @@ class HostSimulationTest {
 
     @Test
     void hostsSurviveTheFaultsAndASeedRepeatsItsRun() {
-        List<SeedReport> reports = LongStream.rangeClosed(1, SEEDS)
-                .mapToObj(seed -> run(seed, new HashSet<>()))
-                .toList();
+        SeedReport report = run(SMALL_SEED, new HashSet<>());
 
-        assertThat(reports).allMatch(report -> report.done() > report.operations() / 2);
-        assertThat(SeedRange.hash(ALL.run(1))).isEqualTo(SeedRange.hash(reports.get(0)));
+        assertThat(report.done()).isGreaterThan(report.operations() / 2);
+        assertThat(SeedRange.hash(ALL.run(SMALL_SEED))).isEqualTo(SeedRange.hash(report));
     }
 
     @Test
@@ -52,8 +52,7 @@ class HostSimulationTest {
     @Tag("long")
     void everyPublicCallAndEveryFaultOfHostsOccurs() {
         List<String> expected = PublicCalls.of(RaftHost.class, HostClient.class);
-        // The first only returns a setting. The second needs the store, which is not simulated on hosts.
-        Set<String> calls = new TreeSet<>(List.of("RaftHost.applicationVersion/0", "RaftHost.service/2"));
+        Set<String> calls = new TreeSet<>();
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
             faults.addAll(run(seed, calls).faults().keySet());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
+import dev.coracle.GroupType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -85,7 +87,11 @@ class OwnDiskMachineTest {
     }
 
     private Simulation<String, Integer, Journal> simulation(String mistake) {
-        return Simulation.of(() -> new Workload<>() {
+        return Simulation.of(() -> workload(mistake));
+    }
+
+    private Workload<String, Integer, Journal> workload(String mistake) {
+        return new Workload<>() {
             @Override
             public Journal newMachine() {
                 return new Journal(mistake);
@@ -107,7 +113,7 @@ class OwnDiskMachineTest {
                         ? Action.command("line " + random.nextInt(100))
                         : Action.query("size", journal -> journal.lines.size());
             }
-        });
+        };
     }
 
     @AfterEach
@@ -131,6 +137,36 @@ class OwnDiskMachineTest {
         assertThatThrownBy(() -> simulation(mistake).run(1))
                 .isInstanceOf(Violation.class)
                 .hasMessageContaining(advice);
+    }
+
+    @Test
+    @Tag("long")
+    void aCorrectMachinePassesOnHosts() {
+        assertThat(Simulation.ofHosts(() -> workload("none")).hosts(3).run(1).restored())
+                .isPositive();
+    }
+
+    @Test
+    void aKilledHostHasItsMachineClosedAndStartsFromItsCheckpoint() {
+        var type = GroupType.of("journal", name -> new Journal("none"), Codec.utf8(), Codec.int32());
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 1, builder -> {})) {
+            hosts.group("lines", type, Codec.utf8(), Codec.int32()).start(0);
+            hosts.run(Duration.ofSeconds(1));
+            hosts.host(0).client("lines", type).propose("a").join();
+            hosts.host(0).replica("lines").orElseThrow().snapshot().join();
+
+            hosts.kill(0);
+            assertThat(open).isEmpty();
+            hosts.start(0);
+            hosts.run(Duration.ofSeconds(1));
+
+            assertThat(hosts.host(0)
+                            .replica("lines", type)
+                            .orElseThrow()
+                            .read(journal -> journal.lines.subList(0, journal.flushed))
+                            .join())
+                    .containsExactly("a");
+        }
     }
 
     @Test

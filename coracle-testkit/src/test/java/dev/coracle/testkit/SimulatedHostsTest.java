@@ -7,6 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
+import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.application.RegisterMachine;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,6 +52,20 @@ class SimulatedHostsTest {
                             .propose("add items 3")
                             .join())
                     .isEqualTo("5");
+        }
+    }
+
+    @Test
+    void theStoreKeepsItsDataWhenItsLeaderLosesPower() {
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> {}).store()) {
+            start(hosts, 0, 1, 2);
+            int leader = hosts.leader(Store.GROUP);
+            hosts.openStore(leader).counter("visits").add(2);
+
+            hosts.crash(leader);
+
+            assertThat(hosts.openStore((leader + 1) % 3).counter("visits").add(3))
+                    .isEqualTo(5);
         }
     }
 

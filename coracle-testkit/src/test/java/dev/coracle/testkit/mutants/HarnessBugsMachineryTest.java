@@ -32,8 +32,8 @@ class HarnessBugsMachineryTest {
     @Test
     void eachBugCanBePlantedAndHasAUniqueName() {
         Set<String> names = new HashSet<>();
-        for (List<Mutant> list :
-                List.of(HarnessBugs.ALL, HarnessBugs.ELUSIVE, StoreBugs.ALL, CheckpointBugs.ALL, PodBugs.ALL)) {
+        for (List<Mutant> list : List.of(
+                HarnessBugs.ALL, HarnessBugs.ELUSIVE, StoreBugs.ALL, CheckpointBugs.ALL, PodBugs.ALL, HostBugs.ALL)) {
             for (Mutant mutant : list) {
                 assertThat(mutant.plantIn(ProjectCopy.source(mutant.file()))).isNotEmpty();
                 assertThat(names.add(mutant.name())).as(mutant.name()).isTrue();

@@ -41,7 +41,31 @@ final class HostBugs {
                     "REQUESTS_REACH_THEIR_GROUP",
                     "Shards.java",
                     "StandardCharsets.UTF_8",
-                    "StandardCharsets.ISO_8859_1"));
+                    "StandardCharsets.ISO_8859_1"),
+            new Mutant(
+                    "a client has one route for all groups of a type",
+                    "REQUESTS_REACH_THEIR_GROUP",
+                    "internal/client/GroupClients.java",
+                    "groups.computeIfAbsent(expected, same",
+                    "groups.computeIfAbsent(new ExpectedGroup(type.name(), type.name(), type.template().kind, set, shards), same"),
+            new Mutant(
+                    "one host swaps the messages of two groups",
+                    "X",
+                    "internal/hosted/ReplicaFactory.java",
+                    "row.id(),\n                                    placed.memberId(),",
+                    "placed.host() == 3 && row.id() <= 2 ? 3 - row.id() : row.id(), placed.memberId(),"),
+            new Mutant(
+                    "a client repeats a command whose connection broke",
+                    "CERTAINTY",
+                    "internal/client/GroupRoute.java",
+                    "Failure failure = Calls.leaderFailure(error, target.id);",
+                    "Failure failure = Replies.failure(Failure.Kind.NO_LEADER, Calls.text(error));"),
+            new Mutant(
+                    "a replaced host is removed before its groups have dropped it",
+                    "CERTAINTY",
+                    "internal/membership/RemoveTask.java",
+                    "local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);\n            } else if (lastVoter)",
+                    "reply.done(Done.DONE);\n            } else if (lastVoter)"));
 
     private HostBugs() {}
 }

@@ -202,6 +202,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      * Returns the type of one or more groups for the process on a host, with the same settings as {@link #builder}.
      *
      * @param groups the application of each group, by the group's name
+     * @param isService whether it is the type of a {@link HostedService}, which only the group with the type's name may have
      * @param machines creates the state machine of a group
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>>
@@ -209,18 +210,20 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
                     String name,
                     Host host,
                     Map<String, Application<C, R, S>> groups,
+                    boolean isService,
                     Function<String, StateMachine<Numbered<C>, Numbered<R>>> machines) {
         Application<C, R, S> any = groups.values().iterator().next();
         Function<Numbered<?>, Application<C, R, S>> owner = request -> groups.values().stream()
                 .filter(each -> each.own.get(request.number()))
                 .findFirst()
                 .orElse(any);
-        return GroupType.of(
-                        name,
-                        machines,
-                        any.releases.leveled(Codec.of(any.commands::encode, bytes -> any.decode(host, bytes))),
-                        Codec.<Numbered<R>>of(result -> owner.apply(result).encode(result), any.results::decode))
-                .commandVersion(any.releases::neededBy)
+        Codec<Numbered<C>> commands =
+                any.releases.leveled(Codec.of(any.commands::encode, bytes -> any.decode(host, bytes)));
+        Codec<Numbered<R>> results = Codec.of(result -> owner.apply(result).encode(result), any.results::decode);
+        GroupType<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> type = isService
+                ? GroupType.ofService(name, world -> new HostedService<>(machines.apply(name)), commands, results)
+                : GroupType.of(name, machines, commands, results);
+        return type.commandVersion(any.releases::neededBy)
                 .commandCheck(command -> owner.apply(command).check(host, command))
                 .listener(group -> any.listener(host));
     }

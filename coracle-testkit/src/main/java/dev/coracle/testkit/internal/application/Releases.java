@@ -99,7 +99,12 @@ public final class Releases {
     }
 
     public boolean isOutdated(Host host) {
-        return running.getOrDefault(host, 0) < newest;
+        return versionOn(host) < newest;
+    }
+
+    /** Returns the application version that was installed on a host last. */
+    public int versionOn(Host host) {
+        return running.getOrDefault(host, 0);
     }
 
     /** Returns a number that no other request of any group has. */

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.check;
 
+import dev.coracle.raft.EntryId;
 import dev.coracle.sim.SimDisk;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -72,6 +73,11 @@ public final class DurableLog {
 
     long lastIndex() {
         return Math.max(0, lastIndex);
+    }
+
+    /** Returns the last entry, or the snapshot if no entry follows it. */
+    public EntryId last() {
+        return new EntryId(lastIndex == baseIndex ? baseTerm : term(lastIndex), lastIndex());
     }
 
     /** Returns the term of the entry at an index, or 0 if the log does not contain that index. */

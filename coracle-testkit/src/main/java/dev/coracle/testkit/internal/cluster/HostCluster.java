@@ -195,13 +195,20 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     @Override
     public CompletableFuture<?> leave(int host) {
-        return call(host, "RaftHost.leave/0", Objects.requireNonNull(host(host))::leave);
+        RaftHost started = Objects.requireNonNull(host(host));
+        return checkRemoval(call(host, "RaftHost.leave/0", started::leave), started.id());
     }
 
     @Override
     public @Nullable CompletableFuture<?> remove(int asked, long id) {
         RaftHost started = host(asked);
-        return started == null ? null : call(asked, "RaftHost.remove/1", () -> started.remove(id));
+        return started == null ? null : checkRemoval(call(asked, "RaftHost.remove/1", () -> started.remove(id)), id);
+    }
+
+    /** Checks that no group counts a host as a voter once {@code removal} has succeeded. Returns {@code removal}. */
+    public CompletableFuture<?> checkRemoval(CompletableFuture<?> removal, long hostId) {
+        calls().onEnd(removal, done -> groups.forEach(group -> group.checkRemoved(hostId)), failure -> {});
+        return removal;
     }
 
     @Override

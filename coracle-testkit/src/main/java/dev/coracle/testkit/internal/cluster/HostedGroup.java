@@ -9,6 +9,7 @@ import dev.coracle.World;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.EntryId;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
@@ -29,7 +30,7 @@ import java.util.TreeSet;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One group of a {@link HostCluster}.  */
+/** One group of a {@link HostCluster}. */
 public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<C, R> {
 
     private final String name;
@@ -45,6 +46,7 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     private final Set<RaftHostProcess> needSkip = new HashSet<>();
 
     private final Map<RaftHostProcess, String> problems = new HashMap<>();
+    private long groupId;
 
     HostedGroup(
             Processes processes,
@@ -63,8 +65,24 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         this.running = running;
     }
 
+    @Override
     public String name() {
         return name;
+    }
+
+    @Override
+    public long groupId() {
+        return groupId;
+    }
+
+    /** Checks that this group has dropped a removed host, as at least one of its replicas knows. */
+    void checkRemoved(long hostId) {
+        if (unremovedVoters().stream().anyMatch(id -> (id & 0xffff_ffffL) == hostId)) {
+            processes.violated(
+                    Invariant.CERTAINTY,
+                    "host " + hostId + " was reported as removed, and is one of the voters " + unremovedVoters()
+                            + " of " + name + ": " + this);
+        }
     }
 
     @Override
@@ -75,6 +93,7 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     /** Called when a replica starts, with its new state machine. Returns the wrapper that the replica is to run. */
     StateMachine<C, R> onStart(int host, World.Replica replica, StateMachine<C, R> machine) {
         replicas.put(host, replica);
+        groupId = replica.groupId();
         if (!replica.firstMembers().isEmpty()) {
             raftChecker().onFirstVoters(new TreeSet<>(replica.firstMembers()));
         }
@@ -105,6 +124,13 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     DurableLog openLog(int host, DurableLog.Listener listener) {
         long key = Objects.requireNonNull(replicas.get(host)).key();
         return SharedLogReader.open(processes.host(host).disk(), key, listener);
+    }
+
+    /** Returns the last entry that the disk of a stopped host has of this group. */
+    public EntryId lastDurable(int host) {
+        DurableLog log = openLog(host, (index, term, previousTerm, hash) -> {});
+        log.refresh();
+        return log.last();
     }
 
     /** Turns off the checks that a replica would fail whose host runs on an outdated copy of its directory. */

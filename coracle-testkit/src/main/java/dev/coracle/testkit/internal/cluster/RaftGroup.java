@@ -106,6 +106,16 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     /** Returns the directory of the snapshots and checkpoints of the member that runs on a host, or ran there last. */
     public abstract Path directory(int host);
 
+    /** Returns the name of a hosted group, and otherwise the empty string. */
+    public String name() {
+        return "";
+    }
+
+    /** Returns the number by which frames name this group; 0 unless it is a hosted group. */
+    public long groupId() {
+        return 0;
+    }
+
     /** Returns what the diary calls this group, followed by a space; empty for a cluster of single members. */
     String title() {
         return "";

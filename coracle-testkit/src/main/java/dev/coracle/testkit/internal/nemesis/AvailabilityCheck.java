@@ -58,7 +58,16 @@ public final class AvailabilityCheck {
      * {@code victim} stays broken, unless no majority can be formed without it.
      */
     void check(int victim, SplittableRandom random) {
-        new Trial(List.of(victim), random, index -> timer.release()).step();
+        check(victim, random, () -> {});
+    }
+
+    /** The same, and runs {@code ended} when the trial has succeeded or given up. */
+    void check(int victim, SplittableRandom random, Runnable ended) {
+        Runnable end = () -> {
+            ended.run();
+            timer.release();
+        };
+        new Trial(List.of(victim), random, index -> end.run(), end).step();
     }
 
     /**
@@ -72,7 +81,7 @@ public final class AvailabilityCheck {
         // Once the repaired majority has committed a write, wait three election timeouts before the next check. This
         // lets membership changes that were accepted earlier take effect first.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
-        new Trial(victims, random, settle).step();
+        new Trial(victims, random, settle, timer::release).step();
     }
 
     private void judge(Runnable change, long committed) {
@@ -108,6 +117,7 @@ public final class AvailabilityCheck {
 
         private final List<Integer> healthy = new ArrayList<>();
         private final LongConsumer served;
+        private final Runnable gaveUp;
         private int steps;
 
         /** The number of election timeouts since this trial last repaired a host or started a member. */
@@ -115,7 +125,8 @@ public final class AvailabilityCheck {
 
         private boolean over;
 
-        Trial(List<Integer> victims, SplittableRandom random, LongConsumer served) {
+        Trial(List<Integer> victims, SplittableRandom random, LongConsumer served, Runnable gaveUp) {
+            this.gaveUp = gaveUp;
             this.served = served;
             for (int host = 0; host < processes.hosts(); host++) {
                 if (!victims.contains(host)) {
@@ -133,7 +144,7 @@ public final class AvailabilityCheck {
             }
             if (++steps > MAX_STEPS || !healMajority()) {
                 over = true;
-                timer.release();
+                gaveUp.run();
                 return;
             }
             if (waited++ == ELECTION_TIMEOUTS) {

@@ -7,7 +7,6 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.DiskMachines;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Deployment;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.fault.FaultTimer;
@@ -129,11 +128,9 @@ public final class CheckpointFaults {
             case NEW_LEADER_IN_TRANSFER -> {
                 int receiver = host == cluster.leader() ? (host + 1) % processes.hosts() : host;
                 SnapshotReception reception = processes.host(receiver).reception();
-                // The groups of a host share their disk, so no one of them can promise how much room it needs.
-                if (cluster instanceof Deployment) {
-                    reception.limitRoom(
-                            text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
-                }
+                reception.aimAt(cluster.groupId(), () -> cluster.directory(receiver));
+                reception.limitRoom(
+                        text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
                 leaveBehind(receiver, random, () -> {
                     reception.setDelays(random.split());
                     reception.atNextBegin(() -> timer.unlessEnded(Duration.ZERO, () -> changeLeader(receiver, random)));

@@ -4,11 +4,13 @@ import dev.coracle.Raft;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.fault.FaultTimer;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
 import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -23,6 +25,10 @@ public final class GroupFaults {
 
     private final RaftGroup<?, ?> group;
     private final Processes processes;
+
+    /** The group that {@link #clients} use. */
+    private final RaftGroup<?, ?> served;
+
     private final ExtraClients clients;
     private final Operator operator;
     private final MemberFaults members;
@@ -34,7 +40,7 @@ public final class GroupFaults {
 
     GroupFaults(
             RaftGroup<?, ?> group,
-            Target served,
+            Target target,
             Operator operator,
             MemberFaults members,
             NetworkFaults network,
@@ -42,13 +48,14 @@ public final class GroupFaults {
             FaultTimer timer) {
         this.group = group;
         this.processes = group.processes();
-        this.clients = served.clients();
+        this.served = target.group();
+        this.clients = target.clients();
         this.operator = operator;
         this.members = members;
         this.dataLoss = dataLoss;
         this.timer = timer;
         this.leaders = new LeaderFaults(group, operator, members, network, clients, timer);
-        this.availability = new AvailabilityCheck(served.group(), operator, timer, served.writer());
+        this.availability = new AvailabilityCheck(served, operator, timer, target.writer());
         this.checkpoints = group.diskMachines()
                 .map(machines -> new CheckpointFaults(group, machines, operator, dataLoss, clients, timer))
                 .orElse(null);
@@ -122,6 +129,26 @@ public final class GroupFaults {
             }
             default -> checkpoints != null && checkpoints.inject(fault, host, random);
         };
+    }
+
+    /** Makes this group's state machine hang on all hosts for a while, and then until {@code other} has served a write. */
+    boolean hangEverywhere(GroupFaults other, int host, SplittableRandom random) {
+        if (!(group instanceof HostedGroup<?, ?> hosted) || other.served.equals(group)) {
+            return false;
+        }
+        stall(hosted.name());
+        timer.hold();
+        clients.ask(host, 8, random);
+        processes.after(
+                Duration.ofNanos(random.nextLong(5 * Timing.ELECTION_NANOS)),
+                () -> other.availability.check(host, random, () -> stall(null)));
+        return true;
+    }
+
+    private void stall(@Nullable String name) {
+        for (int host = 0; host < processes.hosts(); host++) {
+            processes.host(host).stallGroup(name);
+        }
     }
 
     private boolean closeReplica(int host) {

@@ -270,15 +270,19 @@ public final class Nemesis {
     private boolean inject(Fault fault, int host) {
         Host machine = processes.host(host);
         return switch (fault) {
-            case POWER,
-                    POWER_IN_WRITE,
-                    POWER_OF_ALL,
-                    KILL,
-                    CLOCK,
-                    SLOW_MACHINE,
-                    SLOW_SNAPSHOTS,
-                    APPLICATION_THROWS,
-                    HANGING_MACHINE -> processFaults.inject(fault, host, faultRandom);
+            case POWER, POWER_IN_WRITE, POWER_OF_ALL, KILL, CLOCK, SLOW_SNAPSHOTS, APPLICATION_THROWS ->
+                processFaults.inject(fault, host, faultRandom);
+            case SLOW_MACHINE, HANGING_MACHINE -> {
+                machine.setFaultyGroup(
+                        focus.group() instanceof HostedGroup<?, ?> group && faultRandom.nextInt(3) > 0
+                                ? group.name()
+                                : null);
+                yield processFaults.inject(fault, host, faultRandom);
+            }
+            case HANGING_GROUP -> {
+                GroupFaults other = groups.get(faultRandom.nextInt(groups.size()));
+                yield focus.hangEverywhere(other, host, faultRandom);
+            }
             case BRIDGE, ONE_WAY, FLAP, RESET, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY ->
                 network.inject(fault, host, faultRandom);
             case RESETS -> {

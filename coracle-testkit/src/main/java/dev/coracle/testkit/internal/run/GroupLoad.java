@@ -12,9 +12,12 @@ import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.check.CommandLedger;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.nemesis.AvailabilityCheck;
 import dev.coracle.testkit.internal.nemesis.Target;
 import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +86,13 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
 
     Target target() {
         return new Target(group, clients, inspections::write);
+    }
+
+    /** Sends this group a harmful request, which {@code all} groups must survive. */
+    void harm(HostGateways gateways, Operator operator, List<GroupLoad<C, R, S>> all, SplittableRandom random) {
+        List<AvailabilityCheck.Writer> writers =
+                all.stream().map(load -> load.target().writer()).toList();
+        new HarmfulRequest<>(group, gateways.harmfulSenders(group), operator, application, writers, random).run();
     }
 
     StateMachine<Numbered<C>, Numbered<R>> newMachine(Host host) {

@@ -11,6 +11,7 @@ import dev.coracle.testkit.internal.base.Numbered;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Cluster;
 import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.nemesis.AvailabilityCheck;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
@@ -37,7 +38,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
      * The timeout of a request that hangs each member that runs it. A client must not carry such a request from member
      * to member. The timeout is long enough for a faulty client to reach three members, so that the check notices.
      */
-    private static final Duration TIMEOUT = Duration.ofMillis(2_500);
+    static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
     /**
      * How long to wait before sending the harmful request. The wait gives the cluster time to become stable after
@@ -51,29 +52,41 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
      */
     private static final List<Integer> PINNING_CALLS = List.of(17, 40, 41);
 
-    private final Cluster<Numbered<C>, Numbered<R>> cluster;
+    /** Opens clients of the group, each in a new process. */
+    interface Senders<C, R extends @Nullable Object> {
+        RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries);
+
+        /** Asks for a backup or a verification, waits for at most {@link #TIMEOUT}, and then closes its client. */
+        void pin(boolean backup);
+    }
+
+    private final RaftGroup<Numbered<C>, Numbered<R>> cluster;
+    private final Senders<C, R> senders;
     private final Processes processes;
     private final Operator operator;
     private final Application<C, R, ?> application;
-    private final AvailabilityCheck.Writer writer;
+
+    /** One for each group of the processes. All must go on serving while a query hangs. */
+    private final List<AvailabilityCheck.Writer> writers;
+
     private final SplittableRandom random;
 
     /** The addresses of the members that the harmful request has made hang. An address is added once per hang. */
     private final List<String> hung = new ArrayList<>();
 
-    private boolean written;
-
     HarmfulRequest(
-            Cluster<Numbered<C>, Numbered<R>> cluster,
+            RaftGroup<Numbered<C>, Numbered<R>> cluster,
+            Senders<C, R> senders,
             Operator operator,
             Application<C, R, ?> application,
-            AvailabilityCheck.Writer writer,
+            List<AvailabilityCheck.Writer> writers,
             SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
         this.application = application;
-        this.writer = writer;
+        this.writers = writers;
+        this.senders = senders;
         this.random = random;
     }
 
@@ -92,7 +105,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
                 .mapToObj(processes::process)
                 .toList();
         if (random.nextBoolean()) {
-            members.forEach(member -> member.allowHarm(() -> {}));
+            members.forEach(member -> member.allowHarm(cluster.name(), () -> {}));
             if (random.nextInt(3) > 0) {
                 query(leader);
             } else {
@@ -100,7 +113,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             }
         } else {
             boolean hangs = random.nextInt(3) > 0;
-            members.forEach(member -> member.allowHarm(() -> {
+            members.forEach(member -> member.allowHarm(cluster.name(), () -> {
                 if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
                     // No backup or verification request has reached this member, so it is taking a routine snapshot. A
                     // routine snapshot must not hang or throw.
@@ -134,7 +147,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
 
     private void query(int leader) {
         processes.note("a query hangs wherever it runs");
-        RaftClient<Numbered<C>, Numbered<R>> client = cluster.openClient();
+        RaftClient<Numbered<C>, Numbered<R>> client = senders.openClient(true);
         CompletableFuture<?> harmful =
                 client.query(application.emptyQuery(host -> hang(Objects.requireNonNull(host.process()))), TIMEOUT);
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
@@ -152,13 +165,13 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
                         .getNow(false),
                 "a query that hangs is not refused");
         require(behind.isDone() && !behind.isCompletedExceptionally(), "a query that only waited is not answered");
-        requireWrite();
+        writers.forEach(this::requireWrite);
         client.close();
     }
 
     private void fatalQuery(boolean repeatLostQueries) {
         processes.note("a query ends the process wherever it runs");
-        RaftClient<Numbered<C>, Numbered<R>> client = cluster.openClient(repeatLostQueries);
+        RaftClient<Numbered<C>, Numbered<R>> client = senders.openClient(repeatLostQueries);
         CompletableFuture<?> fatal =
                 client.query(application.emptyQuery(host -> hang(Objects.requireNonNull(host.process()))), TIMEOUT);
         for (int killed = 0; !fatal.isDone(); killed++) {
@@ -175,30 +188,47 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     }
 
     private void pin() {
-        SimProcess process = processes.bootClient();
-        ClusterClient client = ClusterClient.builder()
-                .addresses(processes.addresses())
-                .requestTimeout(Timing.REQUEST_TIMEOUT)
-                .open(process.world());
         boolean backup = random.nextBoolean();
         processes.note((backup ? "a backup" : "a verification") + " hangs or throws wherever it pins a state");
-        CompletableFuture<?> request = backup
-                ? cluster.calls().block(process, "ClusterClient.backup/1", Duration.ofHours(1), () -> {
-                    client.backup(OutputStream.nullOutputStream());
-                    return true;
-                })
-                : client.verify(TIMEOUT);
-        processes.runUntilDone(request, TIMEOUT);
+        senders.pin(backup);
         require(hung.size() <= 1, "one request hangs the members at " + hung);
-        client.close();
     }
 
-    private void requireWrite() {
+    /** Returns the clients of a cluster of single members. */
+    static <C, R extends @Nullable Object> Senders<C, R> sendersOf(Cluster<Numbered<C>, Numbered<R>> cluster) {
+        Processes processes = cluster.processes();
+        return new Senders<>() {
+            @Override
+            public RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries) {
+                return cluster.openClient(repeatLostQueries);
+            }
+
+            @Override
+            public void pin(boolean backup) {
+                SimProcess process = processes.bootClient();
+                ClusterClient client = ClusterClient.builder()
+                        .addresses(processes.addresses())
+                        .requestTimeout(Timing.REQUEST_TIMEOUT)
+                        .open(process.world());
+                CompletableFuture<?> request = backup
+                        ? cluster.calls().block(process, "ClusterClient.backup/1", Inspections.SAVE_TIMEOUT, () -> {
+                            client.backup(OutputStream.nullOutputStream());
+                            return true;
+                        })
+                        : client.verify(TIMEOUT);
+                processes.runUntilDone(request, TIMEOUT);
+                client.close();
+            }
+        };
+    }
+
+    private void requireWrite(AvailabilityCheck.Writer writer) {
+        boolean[] written = {false};
         Duration electionTimeout = Duration.ofNanos(Timing.ELECTION_NANOS);
-        for (int waited = 0; !written; waited++) {
+        for (int waited = 0; !written[0]; waited++) {
             require(waited < AvailabilityCheck.ELECTION_TIMEOUTS, "no write succeeds while " + hung + " hangs");
-            IntStream.range(0, processes.hosts()).forEach(host -> writer.write(host, index -> written = true));
-            processes.runUntil(() -> written, electionTimeout);
+            IntStream.range(0, processes.hosts()).forEach(host -> writer.write(host, index -> written[0] = true));
+            processes.runUntil(() -> written[0], electionTimeout);
         }
     }
 

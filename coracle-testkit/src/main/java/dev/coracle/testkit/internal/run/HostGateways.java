@@ -2,15 +2,20 @@ package dev.coracle.testkit.internal.run;
 
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
+import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
+import dev.coracle.testkit.internal.base.Numbered;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Gateway;
 import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.RaftHostProcess;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -40,11 +45,53 @@ final class HostGateways {
         this.cluster = cluster;
         this.remote = new RemoteClient<>(
                 processes.bootClient(),
-                world -> HostClient.builder()
-                        .addresses(processes.addresses())
-                        .requestTimeout(Timing.REQUEST_TIMEOUT)
-                        .open(world),
+                world -> builder().open(world),
                 (process, client) -> cluster.calls().run(process, "HostClient.close/0", client::close));
+    }
+
+    private HostClient.Builder builder() {
+        return HostClient.builder().addresses(cluster.processes().addresses()).requestTimeout(Timing.REQUEST_TIMEOUT);
+    }
+
+    /** Returns the clients that send harmful requests to a group. A {@link HostClient} cannot verify, so a replica does. */
+    <C, R extends @Nullable Object> HarmfulRequest.Senders<C, R> harmfulSenders(HostedGroup<?, ?> group) {
+        Processes processes = cluster.processes();
+        return new HarmfulRequest.Senders<>() {
+            @Override
+            @SuppressWarnings("unchecked") // The group's type has these commands and results.
+            public RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries) {
+                HostClient client = builder()
+                        .repeatLostQueries(repeatLostQueries)
+                        .open(processes.bootClient().world());
+                // Closing the client of a group leaves the HostClient running, and it would call the hosts for ever.
+                processes.after(HarmfulRequest.TIMEOUT.multipliedBy(4), client::close);
+                return client.client(group.name(), (GroupType<Numbered<C>, Numbered<R>, ?>) type(group.name()));
+            }
+
+            @Override
+            public void pin(boolean backup) {
+                int leader = group.leader();
+                Raft<?, ?, ?> replica = leader < 0 ? null : group.member(leader);
+                if (!backup && replica != null) {
+                    processes.runUntilDone(replica.verify(HarmfulRequest.TIMEOUT), HarmfulRequest.TIMEOUT);
+                    return;
+                }
+                SimProcess process = processes.bootClient();
+                try (HostClient client = builder().open(process.world())) {
+                    processes.runUntilDone(
+                            cluster.calls().block(process, "HostClient.backupGroup/2", Inspections.SAVE_TIMEOUT, () -> {
+                                client.backupGroup(group.name(), OutputStream.nullOutputStream());
+                                return true;
+                            }),
+                            HarmfulRequest.TIMEOUT);
+                }
+            }
+        };
+    }
+
+    /** Returns the type of a group or shard for the processes of clients. */
+    GroupType<?, ?, ?> type(String group) {
+        return Objects.requireNonNull(declared.get(declarationOf(group))).type;
     }
 
     /** The client that runs in a process of its own. */
@@ -72,7 +119,7 @@ final class HostGateways {
             sets.clear();
         }
         String name = declarationOf(group);
-        GroupType<C, R, ?> type = (GroupType<C, R, ?>) Objects.requireNonNull(declared.get(name)).type;
+        GroupType<C, R, ?> type = (GroupType<C, R, ?>) type(group);
         Shards<C, R> shards = (Shards<C, R>) sets.get(name);
         if (shards == null && !name.equals(group)) {
             // This call waits for a host, so it needs a thread. Until it has returned, shards are reached by their

@@ -1,15 +1,19 @@
 package dev.coracle.testkit.internal.run;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.application.HostedService;
+import dev.coracle.testkit.internal.application.Releases;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.check.CallTracker;
 import dev.coracle.testkit.internal.cluster.HostCluster;
@@ -22,13 +26,13 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** At random times, makes the calls of {@link RaftHost} and {@link HostClient} that concern whole hosts, and checks the result of each. */
@@ -44,8 +48,18 @@ final class HostInspections {
     /** The highest log index that a group has acknowledged. */
     private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
 
+    private final Releases releases;
+
+    /** The group that has a service, or the empty string. */
+    private final String serviceGroup;
+
     private final SplittableRandom random;
     private long clusterId;
+    private String clusterName = "";
+
+    /** The id of a host that has lost its disk and was still a member at the last look, or 0. */
+    private long lostId;
+
     private boolean over;
 
     HostInspections(
@@ -53,6 +67,8 @@ final class HostInspections {
             Operator operator,
             RemoteClient<HostClient> remote,
             ToLongFunction<HostedGroup<?, ?>> acknowledged,
+            Releases releases,
+            String serviceGroup,
             SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -60,12 +76,15 @@ final class HostInspections {
         this.operator = operator;
         this.remote = remote;
         this.acknowledged = acknowledged;
+        this.releases = releases;
+        this.serviceGroup = serviceGroup;
         this.random = random;
     }
 
     void begin() {
         processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)), () -> {
             if (!over) {
+                removeIfReplaced();
                 inspect(random.nextInt(processes.hosts()));
                 begin();
             }
@@ -177,16 +196,33 @@ final class HostInspections {
                                 + " was acknowledged before the call"));
     }
 
-    /** Checks that a host lists a group whose replica runs, and hands out that replica. */
+    /** Checks that a host lists a group whose replica runs, and hands out that replica and its service. */
     private void checkGroups(int number, RaftHost host, HostedGroup<?, ?> group) {
-        Stream.of("groups/0", "replica/1").forEach(name -> calls.note("RaftHost." + name));
-        Raft<?, ?, ?> running = group.member(number);
+        RaftNode node = group.node(number);
+        if (node == null || group.member(number) == null) {
+            return;
+        }
+        String name = group.name();
+        GroupType<?, ?, ?> type =
+                Objects.requireNonNull(cluster.process(number)).type(name);
+        Optional<Long> id = Optional.of(node.id());
+        expect(number, "groups/0", host.groups().containsKey(name), true);
+        expect(number, "replica/1", host.replica(name).map(Raft::id), id);
+        expect(number, "replica/2", host.replica(name, type).map(Raft::id), id);
+        expect(
+                number,
+                "service/2",
+                host.service(name, type).map(service -> ((HostedService<?, ?>) service).starts()),
+                id.filter(any -> name.equals(serviceGroup)).map(List::of));
+    }
+
+    /** Records a call of {@link RaftHost}, and checks what it has returned. */
+    private void expect(int number, String call, Object actual, Object expected) {
+        calls.note("RaftHost." + call);
         require(
-                Invariant.OWN_INVARIANTS,
-                running == null
-                        || (host.groups().containsKey(group.name())
-                                && host.replica(group.name()).map(Raft::id).equals(Optional.of(running.id()))),
-                "host " + number + " runs a replica of " + group.name() + ", and does not hand it out");
+                call.startsWith("cluster") ? Invariant.CLUSTERS_APART : Invariant.OWN_INVARIANTS,
+                actual.equals(expected),
+                "RaftHost." + call + " on host " + number + " gives " + actual + " instead of " + expected);
     }
 
     private void inspectRemotely(RaftHost host) {
@@ -201,33 +237,33 @@ final class HostInspections {
                                 () -> client.status(Member.voter(host.id(), host.raftAddress()))),
                         this::checkStatus);
             case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
-            default -> {
-                // The fault REMOVE takes hosts that run. This removes one that is gone anyway.
-                long lost = operator.lostId();
-                if (lost != 0) {
-                    Duration limit = Inspections.REPORT_TIMEOUT.plus(Timing.REQUEST_TIMEOUT.multipliedBy(8));
-                    check(
-                            calls.make(remote.process(), "HostClient.remove/1", limit, () -> client.remove(lost)),
-                            nothing -> checkRemoved(lost));
-                }
-            }
+            default -> remove(operator.lostId());
+        }
+    }
+
+    /** Removes a host that has lost its disk again, as soon as it has left the root group. The other groups may still count it. */
+    private void removeIfReplaced() {
+        List<Member> members = operator.members();
+        if (!members.isEmpty() && members.stream().noneMatch(member -> member.id() == lostId)) {
+            remove(lostId);
+            lostId = 0;
+        }
+        lostId = lostId == 0 ? operator.lostId() : lostId;
+    }
+
+    /** The fault REMOVE takes hosts that run. This removes one that is gone anyway, unless {@code lost} is 0. */
+    private void remove(long lost) {
+        if (lost != 0) {
+            HostClient client = remote.get();
+            Duration limit = Inspections.REPORT_TIMEOUT.plus(Timing.REQUEST_TIMEOUT.multipliedBy(8));
+            var unused = cluster.checkRemoval(
+                    calls.make(remote.process(), "HostClient.remove/1", limit, () -> client.remove(lost)), lost);
         }
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> remotely(
             String name, Supplier<CompletableFuture<T>> call) {
         return calls.make(remote.process(), name, Inspections.REPORT_TIMEOUT, call);
-    }
-
-    /** Checks that each group has dropped a removed host, as at least one of its replicas knows. */
-    private void checkRemoved(long hostId) {
-        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
-            require(
-                    Invariant.CERTAINTY,
-                    group.unremovedVoters().stream().noneMatch(id -> (id & 0xffff_ffffL) == hostId),
-                    "host " + hostId + " was reported as removed, and is one of the voters " + group.unremovedVoters()
-                            + " of " + group.name() + ": " + cluster);
-        }
     }
 
     private void checkMoved(int moved) {
@@ -245,25 +281,18 @@ final class HostInspections {
     }
 
     private void checkIdentity(int number, RaftHost host) {
-        Stream.of(
-                        "id/0",
-                        "raftAddress/0",
-                        "members/0",
-                        "clusterName/0",
-                        "clusterId/0",
-                        "stopped/0",
-                        "replica/2",
-                        "certificateExpiry/0")
-                .forEach(name -> calls.note("RaftHost." + name));
-        checkMembers(host.members());
+        RaftNode root = Objects.requireNonNull(cluster.node(number));
         clusterId = clusterId == 0 ? host.clusterId() : clusterId;
-        require(
-                Invariant.CLUSTERS_APART,
-                host.clusterId() == clusterId
-                        && !host.clusterName().isEmpty()
-                        && host.certificateExpiry().isEmpty()
-                        && host.raftAddress().equals(processes.address(number)),
-                "host " + number + " belongs to the cluster " + host.clusterId() + " of " + host.members());
+        clusterName = clusterName.isEmpty() ? host.clusterName() : clusterName;
+        expect(number, "id/0", host.id(), root.id());
+        expect(number, "raftAddress/0", host.raftAddress(), processes.address(number));
+        expect(number, "clusterId/0", host.clusterId(), clusterId);
+        expect(number, "clusterName/0", host.clusterName(), clusterName);
+        expect(number, "certificateExpiry/0", host.certificateExpiry(), Optional.empty());
+        expect(number, "applicationVersion/0", host.applicationVersion(), releases.versionOn(processes.host(number)));
+        expect(number, "stopped/0", host.stopped().isDone() && !root.hasStopped(), false);
+        calls.note("RaftHost.members/0");
+        checkMembers(host.members());
     }
 
     private void checkStatus(HostStatus status) {

@@ -4,6 +4,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.GroupType;
 import dev.coracle.StateMachine;
+import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Violation;
@@ -42,6 +43,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     /** The number of client actions, which the groups share. */
     private static final int ACTIONS = 300;
 
+    /** The usual numbers of shards. Most are small, because an idle group costs about as much as a busy one. */
+    private static final List<Integer> SHARDS = List.of(1, 1, 2, 2, 3);
+
     /** The operations of the n-th group are numbered from n times its number of actions. */
     private final int actionsPerGroup;
 
@@ -61,6 +65,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final HostInspections inspections;
     private final Set<String> callsDuringFaults = new TreeSet<>();
     private final int firstGroups;
+    private final boolean sendsHarmfulRequest;
 
     /** Sets up the run. If {@code mayUseDisk} is true, some seeds keep one group's state on the simulated disks. */
     public HostRun(Supplier<? extends Workload<C, R, S>> workloads, long seed, Options options, boolean mayUseDisk) {
@@ -69,12 +74,12 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         plan = options.plan();
         random = new SplittableRandom(seed);
         int count = options.hosts() > 0 ? options.hosts() : random.nextInt(4) == 0 ? 5 : 3;
-        int shards = random.nextInt(20) == 0 ? 8 + random.nextInt(12) : 1 + random.nextInt(3);
+        int shards = random.nextInt(40) == 0 ? 8 + random.nextInt(12) : SHARDS.get(random.nextInt(SHARDS.size()));
         firstGroups = 1 + shards;
         actionsPerGroup = ACTIONS / firstGroups;
         snapshotEntries = 10 + random.nextInt(60);
         catchUpEntries = random.nextInt(30);
-        int heartbeatTicks = 1 + random.nextInt(3);
+        int heartbeatTicks = random.nextInt(8) == 0 ? 1 : 2 + random.nextInt(2);
         int segmentBytes = 8_192 << random.nextInt(3);
         Duration timeout = WorkloadRun.TIMEOUTS.get(random.nextInt(WorkloadRun.TIMEOUTS.size()));
         Clients.Settings settings =
@@ -91,13 +96,20 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                         .applicationVersion(releases.install(host)));
         HostGateways gateways = new HostGateways(cluster);
         shared = new GroupLoad.Shared(cluster, releases, gateways, settings, actionsPerGroup);
-        declare("orders", 0, random.nextInt(3) == 0 && mayUseDisk);
-        declare("carts", shards, false);
+        boolean isService = random.nextInt(4) == 0;
+        declare("orders", 0, random.nextInt(3) == 0 && mayUseDisk, isService);
+        declare("carts", shards, false, false);
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
         RemoteClient<ClusterClient> console = steps.openConsole();
-        inspections =
-                new HostInspections(cluster, operator, gateways.remote(), this::acknowledgedIndex, random.split());
+        inspections = new HostInspections(
+                cluster,
+                operator,
+                gateways.remote(),
+                this::acknowledgedIndex,
+                releases,
+                isService ? "orders" : "",
+                random.split());
         nemesis = new Nemesis(
                 cluster,
                 random.split(),
@@ -113,9 +125,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 releases,
                 !settings.leases());
         nemesis.setDeclareGroups(this::declareLater);
+        sendsHarmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
     }
 
-    private void declare(String name, int shards, boolean onDisk) {
+    private void declare(String name, int shards, boolean onDisk, boolean isService) {
         Map<String, GroupLoad<C, R, S>> declared = new LinkedHashMap<>();
         Map<String, Application<C, R, S>> applications = new LinkedHashMap<>();
         for (String group : HostCluster.groupNames(name, shards)) {
@@ -130,6 +143,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                         name,
                         host,
                         applications,
+                        isService,
                         group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
                 .snapshotEntries(snapshotEntries)
                 .catchUpEntries(catchUpEntries)
@@ -154,7 +168,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         if (loads.size() > firstGroups) {
             return false;
         }
-        declare("later", random.nextInt(3), false);
+        declare("later", random.nextInt(3), false, false);
         for (GroupLoad<C, R, S> load : loads.subList(firstGroups, loads.size())) {
             nemesis.add(load.target());
             load.begin();
@@ -172,12 +186,18 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             steps.recover(untilNanos);
         }
         steps.awaitCalls(untilNanos + Timing.RECOVERY_LIMIT.toNanos());
+        if (sendsHarmfulRequest) {
+            loads.get(random.nextInt(loads.size())).harm(shared.gateways(), operator, loads, random.split());
+            untilNanos = processes.time().plus(Timing.RECOVERY_LIMIT).toNanos();
+            steps.recover(untilNanos);
+            steps.awaitCalls(untilNanos);
+        }
         for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
             group.diskMachines().ifPresent(machines -> new FinalCheckpoints(group, machines, steps).run());
         }
         requireLeadersSpread();
         steps.compareStates();
-        new HostScenarios(cluster, operator, new SplittableRandom(~seed)).run();
+        new HostScenarios(cluster, operator, shared.gateways()::type, new SplittableRandom(~seed)).run();
         while (!canBeReadEverywhere()) {
             RunSteps.require(
                     Invariant.RECOVERY,

@@ -1,27 +1,39 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.GroupType;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.Operator;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** The final scenarios for hosts. */
 final class HostScenarios extends FinalScenarios {
     private final HostCluster cluster;
+    private final Function<String, GroupType<?, ?, ?>> types;
 
-    HostScenarios(HostCluster cluster, Operator operator, SplittableRandom random) {
+    HostScenarios(
+            HostCluster cluster,
+            Operator operator,
+            Function<String, GroupType<?, ?, ?>> types,
+            SplittableRandom random) {
         super(cluster, operator, random);
         this.cluster = cluster;
+        this.types = types;
     }
 
     @Override
@@ -29,7 +41,7 @@ final class HostScenarios extends FinalScenarios {
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         Objects.requireNonNull(cluster.host(voterLike(host))).backup(backup);
         crashAll();
-        rebuild(List.of(backup));
+        rebuild(List.of(StoppedHost.Source.host(reading(backup))));
     }
 
     @Override
@@ -41,20 +53,62 @@ final class HostScenarios extends FinalScenarios {
         }
         int survivor = voterLike(host);
         crashAll();
-        List<ByteArrayOutputStream> backups = List.of(new ByteArrayOutputStream(), new ByteArrayOutputStream());
+        List<StoppedHost.Source> sources = new ArrayList<>();
         cluster.maintain(survivor, world -> {
             try (StoppedHost stopped = StoppedHost.open(MemberFiles.DIRECTORY, world)) {
-                List<String> groups = stopped.groups();
-                int split = random.nextInt(groups.size());
-                if (split == 0) {
-                    stopped.backup(backups.get(0));
-                } else {
-                    stopped.backup(groups.subList(0, split), backups.get(0));
-                    stopped.backup(groups.subList(split, groups.size()), backups.get(1));
-                }
+                checkContents(stopped, survivor);
+                sources.addAll(backUp(stopped));
             }
         });
-        rebuild(backups.stream().filter(backup -> backup.size() > 0).toList());
+        rebuild(sources);
+    }
+
+    /** Checks that a host whose power was cut has each group, with the log that the checkers have read from its disk. */
+    private void checkContents(StoppedHost stopped, int host) throws StorageException {
+        RunSteps.require(
+                Invariant.NOTHING_FORGOTTEN,
+                stopped.id() == cluster.id(host),
+                "a stopped host has the id " + stopped.id());
+        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+            EntryId last = stopped.last(group.name());
+            EntryId durable = group.lastDurable(host);
+            RunSteps.require(
+                    Invariant.NOTHING_FORGOTTEN,
+                    last.equals(durable),
+                    group.name() + " on a stopped host ends at " + last + ", and on its disk at " + durable);
+        }
+    }
+
+    /** Backs up all groups at once, or in two parts. The first part is sometimes one group in the format of a single member. */
+    private List<StoppedHost.Source> backUp(StoppedHost stopped) throws IOException, StorageException {
+        ByteArrayOutputStream first = new ByteArrayOutputStream();
+        List<String> rest = new ArrayList<>(stopped.groups());
+        StoppedHost.Source source;
+        switch (random.nextInt(3)) {
+            case 0 -> {
+                stopped.backup(first);
+                return List.of(StoppedHost.Source.host(reading(first)));
+            }
+            case 1 -> {
+                String group = cluster.hostedGroups().get(0).name();
+                stopped.backupGroup(group, first);
+                rest.remove(group);
+                source = StoppedHost.Source.group(group, types.apply(group), reading(first));
+            }
+            default -> {
+                List<String> part = rest.subList(0, random.nextInt(1, rest.size()));
+                stopped.backup(part, first);
+                part.clear();
+                source = StoppedHost.Source.host(reading(first));
+            }
+        }
+        ByteArrayOutputStream second = new ByteArrayOutputStream();
+        stopped.backup(rest, second);
+        return List.of(source, StoppedHost.Source.host(reading(second)));
+    }
+
+    private static InputStream reading(ByteArrayOutputStream backup) {
+        return new ByteArrayInputStream(backup.toByteArray());
     }
 
     /** Returns the given host if it votes and its disk is intact, and otherwise another such host. Only voters have replicas. */
@@ -68,10 +122,8 @@ final class HostScenarios extends FinalScenarios {
     }
 
     /** Restores the backups on a new host, and lets a second one join it. */
-    private void rebuild(List<ByteArrayOutputStream> backups) throws IOException, StartException, StorageException {
-        StoppedHost.Source[] sources = backups.stream()
-                .map(backup -> StoppedHost.Source.host(new ByteArrayInputStream(backup.toByteArray())))
-                .toArray(StoppedHost.Source[]::new);
+    private void rebuild(List<StoppedHost.Source> backups) throws IOException, StartException, StorageException {
+        StoppedHost.Source[] sources = backups.toArray(StoppedHost.Source[]::new);
         int first = addHost();
         processes.note("host " + first + ": backups are restored");
         cluster.maintain(first, world -> StoppedHost.restore(MemberFiles.DIRECTORY, world, sources));

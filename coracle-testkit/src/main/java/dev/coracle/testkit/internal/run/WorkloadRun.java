@@ -141,7 +141,13 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                 releases,
                 !settings.leases());
         harmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(3) == 0
-                ? new HarmfulRequest<>(cluster, operator, application, inspections::write, random.split())
+                ? new HarmfulRequest<>(
+                        cluster,
+                        HarmfulRequest.sendersOf(cluster),
+                        operator,
+                        application,
+                        List.of(inspections::write),
+                        random.split())
                 : null;
     }
 

@@ -42,8 +42,11 @@ final class Endpoint {
     private static final Connection CONNECTION = new Connection(null, null);
     private static final Codec<Message> CODEC = Dialect.NATIVE.codec().messages();
 
-    /** The messages that one flush sends to the peer {@code to}, encoded, for each group. */
-    record Frame(Endpoint from, long to, Map<Long, List<byte[]>> batches) {}
+    /** The messages that one flush sends to the peer {@code to}, encoded, for each group. A host's frames also carry its notes. */
+    record Frame(Endpoint from, long to, Map<Long, List<byte[]>> batches, List<Note> notes) {}
+
+    /** What one member of a group attaches to a heartbeat or its reply. */
+    record Note(long group, long from, long to, byte[] bytes) {}
 
     private final SimulatedNetwork network;
     private final SimProcess process;
@@ -194,10 +197,19 @@ final class Endpoint {
     // ---- frames
 
     void enqueue(long group, Message message) {
-        outgoing.computeIfAbsent(peerOf(message.to()), to -> new Frame(this, to, new LinkedHashMap<>()))
+        frameFor(message.to())
                 .batches
                 .computeIfAbsent(group, absent -> new ArrayList<>())
                 .add(CODEC.encode(message));
+    }
+
+    void enqueue(Note note) {
+        frameFor(note.to).notes.add(note);
+    }
+
+    private Frame frameFor(long member) {
+        return outgoing.computeIfAbsent(
+                peerOf(member), to -> new Frame(this, to, new LinkedHashMap<>(), new ArrayList<>()));
     }
 
     void flush() {
@@ -238,7 +250,10 @@ final class Endpoint {
             batch.forEach(
                     message -> network.note(message.type().ordinal() + 31 * message.index() + 97 * message.term()));
         }
-        target.process.arrives(0, () -> batches.forEach(target::deliver));
+        target.process.arrives(0, () -> {
+            batches.forEach(target::deliver);
+            frame.notes.forEach(target::deliver);
+        });
     }
 
     /** Returns null if the frame was damaged on its way, even if it still decodes: a real checksum would catch the damage. */
@@ -263,8 +278,15 @@ final class Endpoint {
         GroupNetwork receiver = groups.get(group);
         if (receiver != null && (group != 0 || !network.isRootSilenced())) {
             long own = receiver.identity().memberId();
-            receiver.offer(
-                    messages.stream().filter(message -> message.to() == own).toList());
+            messages.removeIf(message -> message.to() != own);
+            receiver.offer(messages);
+        }
+    }
+
+    void deliver(Note note) {
+        GroupNetwork receiver = receiver(note.group, note.to);
+        if (receiver != null && (note.group != 0 || !network.isRootSilenced())) {
+            receiver.tell(in -> in.offerNote(0, note.from, note.bytes.clone()));
         }
     }
 

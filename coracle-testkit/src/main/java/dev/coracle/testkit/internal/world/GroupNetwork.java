@@ -192,7 +192,9 @@ final class GroupNetwork implements Network {
         public void start(Inbound newInbound) {
             inbound = newInbound;
             if (process.host().hasPower()) {
-                process.host().reception().onNodeStarted(process.host().disk());
+                process.host()
+                        .reception()
+                        .onNodeStarted(identity.group, process.host().disk());
             }
         }
 
@@ -225,12 +227,17 @@ final class GroupNetwork implements Network {
         }
 
         @Override
-        public void sendNote(long group, long to, byte[] note) {
+        public void sendNote(long group, long to, byte[] bytes) {
             String address = endpoint.addressOf(to);
             if (isClosed()
                     || address == null
                     || !process.host().hasPower()
                     || network.happens(network.conditions().lost)) {
+                return;
+            }
+            Endpoint.Note note = new Endpoint.Note(identity.group, identity.memberId, to, bytes);
+            if (isHosted) {
+                endpoint.enqueue(note);
                 return;
             }
             network.events().after(network.delay(), () -> {
@@ -240,12 +247,7 @@ final class GroupNetwork implements Network {
                 if (target != null
                         && !endpoint.isCutFrom(address)
                         && endpoint.shakeHands(target, endpoint.peerOf(to))) {
-                    target.port().process().arrives(0, () -> {
-                        GroupNetwork receiver = target.receiver(identity.group, to);
-                        if (receiver != null) {
-                            receiver.tell(in -> in.offerNote(0, identity.memberId, note.clone()));
-                        }
-                    });
+                    target.port().process().arrives(0, () -> target.deliver(note));
                 }
             });
         }

@@ -48,6 +48,12 @@ public final class Host {
      */
     private long slowMachineNanos;
 
+    /** The one hosted group whose state machine is slow or hangs while such a fault lasts; null if all do. */
+    private @Nullable String faultyGroup;
+
+    /** The hosted group whose state machine hangs even after {@link #recover}, or null. */
+    private @Nullable String stalledGroup;
+
     private long slowSnapshotNanos;
     private long usualSnapshotNanos;
 
@@ -245,8 +251,8 @@ public final class Host {
      * Returns a random time that the simulated thread named {@code agent} must wait before its next piece of work. The
      * wait simulates the time that disk writes, snapshots or a slow state machine take.
      */
-    long delayNanos(String agent) {
-        long most = agent.equals("apply")
+    long delayNanos(String agent, String group) {
+        long most = agent.equals("apply") && isFaulty(group)
                 ? slowMachineNanos
                 : agent.equals("snapshot") ? usualSnapshotNanos + slowSnapshotNanos : 0;
         return agent.equals("storage") ? diskDelayNanos() : most == 0 ? 0 : random.nextLong(most);
@@ -255,10 +261,25 @@ public final class Host {
     /**
      * Tells whether the simulated thread named {@code agent} is blocked by a hanging disk or a hanging state machine.
      */
-    boolean isStuck(String agent) {
+    boolean isStuck(String agent, String group) {
         long now = events.nowNanos();
         return (now < diskHangsUntilNanos && agent.equals("storage"))
-                || (now < machineHangsUntilNanos && agent.equals("apply"));
+                || (((now < machineHangsUntilNanos && isFaulty(group)) || group.equals(stalledGroup))
+                        && agent.equals("apply"));
+    }
+
+    private boolean isFaulty(String group) {
+        return faultyGroup == null || faultyGroup.equals(group);
+    }
+
+    /** Limits {@link #setSlowMachine} and {@link #hangMachine} to one hosted group. Pass null for all groups. */
+    public void setFaultyGroup(@Nullable String group) {
+        faultyGroup = group;
+    }
+
+    /** Makes the state machine of one hosted group hang until this is called with null. {@link #recover} does not end it. */
+    public void stallGroup(@Nullable String group) {
+        stalledGroup = group;
     }
 
     public boolean applicationThrows() {

@@ -77,13 +77,18 @@ public final class SimProcess {
     private final List<Runnable> atEnd = new ArrayList<>();
 
     private long socketsWaitUntilNanos;
-    private boolean applying;
+
+    /** The group whose state machine is running, or null. A single member's group has the empty name. */
+    private @Nullable String applying;
 
     /**
      * An injected application bug, or null if there is none. The bug runs at the start of each snapshot, checkpoint or
      * digest, and may throw or hang.
      */
     private @Nullable Runnable pinCode;
+
+    /** The group whose state machine has that bug. */
+    private String harmedGroup = "";
 
     /** The state machine's thread if that thread is now blocked in {@link #hang}; otherwise null. */
     private @Nullable Coroutine hanging;
@@ -150,9 +155,9 @@ public final class SimProcess {
     }
 
     /** Gives an agent of a host's pools a thread, and returns what ends that thread. */
-    Runnable startAgent(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
-        AgentTurns turns = new AgentTurns(agent, clock, restNanos, onError);
-        turns.lateNanos = THREAD_NANOS;
+    Runnable startAgent(Agent agent, String group, Clock clock, long restNanos, Consumer<Throwable> onError) {
+        AgentTurns turns = new AgentTurns(agent, group, clock, restNanos, onError);
+        turns.keepsTimer = true;
         return () -> turns.stopped = true;
     }
 
@@ -171,15 +176,16 @@ public final class SimProcess {
 
     /** Tells whether the calling code runs on the simulated thread that applies commands. */
     public boolean isApplying() {
-        return applying;
+        return applying != null;
     }
 
     /**
-     * Prepares this process for a simulated application bug. From now on, the state machine may block in {@link #hang}.
+     * Prepares this process for a simulated application bug. From now on, the state machine of a group may block in {@link #hang}.
      *
      * @param atPin runs whenever the state machine begins a snapshot, checkpoint or digest; may throw or hang
      */
-    public void allowHarm(Runnable atPin) {
+    public void allowHarm(String group, Runnable atPin) {
+        harmedGroup = group;
         pinCode = atPin;
         calls.clear();
     }
@@ -197,7 +203,7 @@ public final class SimProcess {
      * this method when it begins a snapshot, checkpoint or digest.
      */
     public void beforePin() {
-        if (pinCode != null) {
+        if (pinCode != null && (applying == null || applying.equals(harmedGroup))) {
             pinCode.run();
         } else if (host.applicationThrows() && random.nextInt(3) == 0) {
             throw new BugError();
@@ -210,9 +216,9 @@ public final class SimProcess {
      */
     public void hang() {
         hanging = Objects.requireNonNull(Coroutine.current());
-        applying = false;
+        applying = null;
         hanging.pause();
-        applying = true;
+        applying = harmedGroup;
     }
 
     /**
@@ -346,6 +352,7 @@ public final class SimProcess {
      */
     private final class AgentTurns {
         private final Agent agent;
+        private final String group;
         private final Clock clock;
         private final long restNanos;
         private final Consumer<Throwable> onError;
@@ -354,11 +361,14 @@ public final class SimProcess {
         private long plan;
         private boolean stopped;
 
-        /** How much later than requested a timer fires. Otherwise an agent on a slow clock would wake again and again. */
-        private long lateNanos;
+        /** Whether the idle timer stays set across turns. That saves an event for each turn of a host's busy agents. */
+        private boolean keepsTimer;
 
-        AgentTurns(Agent agent, Clock clock, long restNanos, Consumer<Throwable> onError) {
+        private long timerNanos = Long.MAX_VALUE;
+
+        AgentTurns(Agent agent, String group, Clock clock, long restNanos, Consumer<Throwable> onError) {
             this.agent = agent;
+            this.group = group;
             this.clock = clock;
             this.restNanos = restNanos;
             this.onError = onError;
@@ -371,7 +381,7 @@ public final class SimProcess {
         }
 
         private void plan(long delayNanos) {
-            long delay = Math.max(delayNanos, host.delayNanos(agent.name()));
+            long delay = Math.max(delayNanos, host.delayNanos(agent.name(), group));
             long at = events.nowNanos() + delay;
             if (stopped || at >= plannedNanos) {
                 return;
@@ -392,12 +402,12 @@ public final class SimProcess {
             if (stopped) {
                 return;
             }
-            if (host.isStuck(agent.name())) {
+            if (host.isStuck(agent.name(), group)) {
                 plan(Timing.TICK.toNanos());
                 return;
             }
             boolean isApplier = agent.name().equals("apply");
-            if (!isApplier || pinCode == null) {
+            if (!isApplier || pinCode == null || !group.equals(harmedGroup)) {
                 work(isApplier);
             } else if (hanging == null) {
                 var unused = new Coroutine(() -> work(true), wake -> {});
@@ -406,7 +416,7 @@ public final class SimProcess {
 
         private void work(boolean isApplier) {
             int done;
-            applying = isApplier;
+            applying = isApplier ? group : null;
             try {
                 done = agent.doWork(clock.nanoTime());
             } catch (RuntimeException | Error e) {
@@ -414,9 +424,28 @@ public final class SimProcess {
                 onError.accept(e);
                 return;
             } finally {
-                applying = false;
+                applying = null;
             }
-            plan(done > 0 ? handOff() : Math.min(restNanos, agent.restNanos(clock.nanoTime())) + lateNanos);
+            if (done > 0) {
+                wake();
+            } else {
+                rest(Math.min(restNanos, agent.restNanos(clock.nanoTime())));
+            }
+        }
+
+        private void rest(long nanos) {
+            if (!keepsTimer) {
+                plan(nanos);
+            } else if (nanos < timerNanos - events.nowNanos() - THREAD_NANOS) {
+                long at = events.nowNanos() + nanos;
+                timerNanos = at;
+                events.after(nanos, () -> {
+                    if (timerNanos == at) {
+                        timerNanos = Long.MAX_VALUE;
+                        wake();
+                    }
+                });
+            }
         }
     }
 
@@ -429,7 +458,7 @@ public final class SimProcess {
             for (Agent agent : running.agents()) {
                 long rest = Math.max(1, config.tickNanos() / 2);
                 boolean keepsTime = agent.name().equals("loop");
-                agents.add(new AgentTurns(agent, clock, keepsTime ? rest : rest * IDLE_FACTOR, onError));
+                agents.add(new AgentTurns(agent, "", clock, keepsTime ? rest : rest * IDLE_FACTOR, onError));
             }
             return () -> {
                 endHarm();

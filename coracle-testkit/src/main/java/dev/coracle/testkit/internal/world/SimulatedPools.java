@@ -8,7 +8,6 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.host.HostAgents;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedPools implements World.Pools {
     private static final long HOUSEKEEPING_NANOS = 1_000_000_000;
 
-    /** So long that a missed wake-up shows as a hanging cluster. */
-    private static final long NO_IDLE_TURNS = Duration.ofDays(1).toNanos();
+    /** Without idle turns, a missed wake-up shows as a hanging cluster. */
+    private static final long NO_IDLE_TURNS = Long.MAX_VALUE;
 
     private final SimProcess process;
     private final Clock clock;
@@ -46,9 +45,9 @@ final class SimulatedPools implements World.Pools {
         HostAgents agents = new HostAgents(log, flush, clock, onError);
         shared = agents;
         threads = List.of(
-                process.startAgent(agents.loops(), clock, NO_IDLE_TURNS, onError),
-                process.startAgent(agents.storage(), clock, NO_IDLE_TURNS, onError),
-                process.startAgent(log.housekeeping(), clock, HOUSEKEEPING_NANOS, onError));
+                process.startAgent(agents.loops(), "", clock, NO_IDLE_TURNS, onError),
+                process.startAgent(agents.storage(), "", clock, NO_IDLE_TURNS, onError),
+                process.startAgent(log.housekeeping(), "", clock, HOUSEKEEPING_NANOS, onError));
     }
 
     @Override
@@ -81,7 +80,7 @@ final class SimulatedPools implements World.Pools {
             HostAgents.Node added = Objects.requireNonNull(shared).add(node, config, onNodeError);
             observer.onNode(group, node);
             List<Runnable> own = Stream.of(added.applier(), added.snapshotWriter(), added.entryReader())
-                    .map(agent -> process.startAgent(agent, nodeClock, NO_IDLE_TURNS, onNodeError))
+                    .map(agent -> process.startAgent(agent, group, nodeClock, NO_IDLE_TURNS, onNodeError))
                     .toList();
             return () -> {
                 node.close();

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  * state machine.
  */
 public final class SnapshotReception {
-    private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
-
     /** Extra room for small metadata files when a host's disk space is limited. It is too small for a data file. */
     private static final int SLACK_BYTES = 400;
 
@@ -42,6 +41,11 @@ public final class SnapshotReception {
     private static final long GRACE_NANOS = 100 * Timing.ELECTION_NANOS;
 
     private final EventQueue events;
+
+    /** The group to whose snapshots the limit of room and the planned kill apply. */
+    private long group;
+
+    private Supplier<Path> directory = () -> MemberFiles.DIRECTORY;
 
     /**
      * The listener to call if an incoming snapshot does not fit on the disk. Null until {@link #limitRoom} limits the
@@ -65,6 +69,12 @@ public final class SnapshotReception {
 
     SnapshotReception(EventQueue events) {
         this.events = events;
+    }
+
+    /** Aims {@link #limitRoom} and {@link #killAtNextStored} at one group of a host, whose replica has its files in a directory. */
+    public void aimAt(long groupId, Supplier<Path> replicaDirectory) {
+        group = groupId;
+        directory = replicaDirectory;
     }
 
     /**
@@ -123,18 +133,19 @@ public final class SnapshotReception {
      * Stores a fully received snapshot. Returns false if a planned fault is about to kill the receiving process. The
      * caller must then not tell the Raft node about the snapshot.
      */
-    boolean commit(SimDisk disk, SnapshotStore.Sink sink, EntryId id) throws IOException, StorageException {
+    boolean commit(long groupId, SimDisk disk, SnapshotStore.Sink sink, EntryId id)
+            throws IOException, StorageException {
+        Path snapshots = MemberFiles.snapshots(directory.get());
         String name = String.format(Locale.ROOT, "%016x-%016x.snap", id.term(), id.index());
         Runnable kill = killAtNextStored;
-        boolean isNewest =
-                disk.durableNames(MemberFiles.SNAPSHOTS).stream().allMatch(other -> other.compareTo(name) < 0);
+        boolean isNewest = disk.durableNames(snapshots).stream().allMatch(other -> other.compareTo(name) < 0);
         sink.commit();
-        if (kill == null || !isNewest) {
+        if (kill == null || groupId != group || !isNewest) {
             return true;
         }
         killAtNextStored = null;
         events.after(0, () -> {
-            unrecorded = MemberFiles.SNAPSHOTS.resolve(name);
+            unrecorded = snapshots.resolve(name);
             kill.run();
         });
         return false;
@@ -143,7 +154,10 @@ public final class SnapshotReception {
     /**
      * Checks that a restarted Raft node has deleted any snapshot file whose installation was interrupted by a crash.
      */
-    void onNodeStarted(SimDisk disk) {
+    void onNodeStarted(long groupId, SimDisk disk) {
+        if (groupId != group) {
+            return;
+        }
         Path file = unrecorded;
         unrecorded = null;
         try {
@@ -164,16 +178,17 @@ public final class SnapshotReception {
      * Writes the first chunk of an incoming snapshot whose total size is {@code sizeBytes}. If {@link #limitRoom} was
      * called, then during this write the disk has room for only two copies of the state machine's data.
      */
-    void writeFirst(SimDisk disk, OutputStream sink, byte[] piece, long sizeBytes) throws IOException {
-        if (onTooSmall == null) {
+    void writeFirst(long groupId, SimDisk disk, OutputStream sink, byte[] piece, long sizeBytes) throws IOException {
+        if (onTooSmall == null || groupId != group) {
             sink.write(piece);
             return;
         }
         // Read the file sizes from a copy of the disk. Reading the original could trigger injected disk faults.
         Disk copy = disk.copy().process();
         Set<ByteBuffer> files = new HashSet<>();
-        long stateBytes = addFiles(copy, STATE, files);
-        long checkpointBytes = addFiles(copy, MemberFiles.CHECKPOINTS, files);
+        Path checkpoints = MemberFiles.checkpoints(directory.get());
+        long stateBytes = addFiles(copy, directory.get().resolve("state"), files);
+        long checkpointBytes = addFiles(copy, checkpoints, files);
         long room = Math.max(0, 2 * Math.max(stateBytes, sizeBytes) + SLACK_BYTES - stateBytes - checkpointBytes);
         long usable = copy.usableSpace(MemberFiles.DIRECTORY);
         long capacity = disk.usedBytes() + usable;
@@ -182,7 +197,7 @@ public final class SnapshotReception {
             sink.write(piece);
         } catch (IOException e) {
             if (room < sizeBytes && events.nowNanos() - GRACE_NANOS > faultsEndedNanos) {
-                onTooSmall.accept("it keeps " + copy.list(MemberFiles.CHECKPOINTS) + ", and " + e.getMessage());
+                onTooSmall.accept("it keeps " + copy.list(checkpoints) + ", and " + e.getMessage());
             }
             throw e;
         } finally {

@@ -124,11 +124,12 @@ final class SnapshotTransfer {
         }
         SimProcess process = receiver.endpoint().port().process();
         SnapshotReception reception = process.host().reception();
+        long group = receiver.identity().group();
         try {
             byte[] chunk = data.readNBytes(CHUNK_BYTES);
             if (chunk.length == 0) {
                 if (reception.commit(
-                        process.host().disk(), sink, source.metadata().id())) {
+                        group, process.host().disk(), sink, source.metadata().id())) {
                     process.after(reception.delayNanos(), () -> receiver.offer(List.of(offer.install)));
                 }
                 end(false);
@@ -138,7 +139,7 @@ final class SnapshotTransfer {
                 sink.data().write(chunk);
             } else {
                 begun = true;
-                reception.writeFirst(process.host().disk(), sink.data(), chunk, source.size());
+                reception.writeFirst(group, process.host().disk(), sink.data(), chunk, source.size());
             }
         } catch (IOException | StorageException e) {
             if (e instanceof StorageException storage) {
