@@ -222,6 +222,8 @@
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
+            <!-- Each module starts a JVM for a few seconds. -->
+            <additionalJOption>-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC</additionalJOption>
             <!-- Links to other sites would make the check need the network. -->
             <detectOfflineLinks>false</detectOfflineLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
@@ -324,9 +326,9 @@
       <id>long</id>
       <properties>
         <coracle.test.groups>long</coracle.test.groups>
-        <!-- These use the whole machine. -->
+        <!-- Those that compute use the whole machine. -->
         <coracle.test.forks>1</coracle.test.forks>
-        <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
+        <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
         <coracle.test.jvm>-XX:+UseSerialGC</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>

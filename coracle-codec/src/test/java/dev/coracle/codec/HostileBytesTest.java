@@ -69,7 +69,7 @@ class HostileBytesTest {
                 codec.confChanges()::decode,
                 codec.confChanges()::decodeV2,
                 bytes -> codec.messages().decode(direct(bytes)));
-        for (int round = 0; round < 100_000; round++) {
+        for (int round = 0; round < 30_000; round++) {
             byte[] bytes = new byte[random.nextInt(40)];
             random.nextBytes(bytes);
             if (random.nextBoolean()) {

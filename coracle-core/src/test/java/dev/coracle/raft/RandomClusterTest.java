@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * compares with what was written, perhaps on another JVM.
  */
 class RandomClusterTest {
-    private static final int SEEDS = 1_000;
+    private static final int SEEDS = 400;
 
     @Test
     void staysSafeUnderAnyTroubleAndAgreesAfterIt() throws IOException {

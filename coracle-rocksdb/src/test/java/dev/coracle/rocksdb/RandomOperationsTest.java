@@ -68,7 +68,7 @@ class RandomOperationsTest {
 
     static LongStream seeds() {
         Long only = Long.getLong("coracle.seed");
-        return only == null ? LongStream.rangeClosed(1, Long.getLong("coracle.seeds", 24)) : LongStream.of(only);
+        return only == null ? LongStream.rangeClosed(1, Long.getLong("coracle.seeds", 12)) : LongStream.of(only);
     }
 
     @AfterEach

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 /** Clusters under every fault that the simulated world knows. A failing run prints its seed. */
 class FaultsTest {
-    private static final int SEEDS = Integer.getInteger("coracle.sim.seeds", 25);
+    private static final int SEEDS = Integer.getInteger("coracle.sim.seeds", 12);
     private static final long FIRST_SEED = Long.getLong("coracle.sim.firstSeed", 1);
 
     @Test

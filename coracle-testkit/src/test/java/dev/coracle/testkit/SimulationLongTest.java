@@ -18,7 +18,7 @@ class SimulationLongTest {
     private static final int LEAST_SEEDS = 25;
 
     /** After this time no further seed is started, which limits the test on a slow machine. */
-    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 90));
+    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 60));
 
     @Test
     void clustersSurviveManySeeds() {

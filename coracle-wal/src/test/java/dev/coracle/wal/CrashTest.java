@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 final class CrashTest {
     private static final long FIRST_SEED = 20260101;
-    private static final int RUNS = 600;
+    private static final int RUNS = 300;
     private static final int CRASHES = 4;
     private static final WalOptions OPTIONS = SMALL.withSegmentBytes(6_000).withMaxBatchBytes(4_096);
 

@@ -88,6 +88,7 @@ final class FlippedBitsTest {
         store.housekeeping().doWork(0);
     }
 
+    @Tag("long")
     @Test
     void everyFlippedBitOfAClosedLogIsFoundOrHarmless() throws IOException, StorageException {
         log.open().close();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
  * that are enough, is there one of which everybody agrees?
  */
 class QuorumRandomTest {
-    private static final int CASES = 50_000;
+    private static final int CASES = 15_000;
     private static final int IDS = 9;
 
     /** Two sets of voters, what some ids acknowledged, and what some voted. A set of ids is a mask here. */

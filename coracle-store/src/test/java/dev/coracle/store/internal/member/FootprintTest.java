@@ -18,6 +18,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,7 @@ class FootprintTest {
     private static final String MEASURED = "measured ";
     private static final long NOISE_BYTES = 64 << 10;
 
+    @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"-XX:+UseSerialGC", "-XX:+UseG1GC -XX:-UseCompressedOops"})
     void theEstimateIsAboveTheMeasuredSizeButNotFar(String options) throws Exception {
