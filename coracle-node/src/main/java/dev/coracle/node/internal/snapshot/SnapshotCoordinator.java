@@ -179,7 +179,9 @@ public final class SnapshotCoordinator {
      * free some.
      */
     public void replaceIfStoreNeedsRoom() {
-        if (snapshotStore.takeDemandForRoom(group)) {
+        // A new member may have stored a leader's snapshot that it has not installed. It has no state to replace that
+        // with.
+        if (snapshotStore.takeDemandForRoom(group) && applier.lastIndex() > 0) {
             schedule.forceReplacement();
         }
     }
