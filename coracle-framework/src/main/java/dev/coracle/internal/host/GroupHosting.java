@@ -97,11 +97,16 @@ final class GroupHosting implements Hosting {
                 world.disk(),
                 path,
                 SharedLogOptions.of(journal, world.threads().heap().maxBytes()));
-        pools = world.threads()
-                .share(
-                        String.valueOf(path.getFileName()),
-                        world.clock(),
-                        thrown -> parts().resources().lifecycle.fail(thrown));
+        pools = world.threads().share(String.valueOf(path.getFileName()), world.clock(), this::onPoolFailure);
+    }
+
+    /** The log's housekeeping may be the first to report a failed journal, and has to wrap the checked exception. */
+    private void onPoolFailure(Throwable thrown) {
+        Throwable cause =
+                thrown instanceof IllegalStateException && thrown.getCause() instanceof StorageException failed
+                        ? failed
+                        : thrown;
+        parts().resources().lifecycle.fail(cause);
     }
 
     /** The world with the root group's threads. */
