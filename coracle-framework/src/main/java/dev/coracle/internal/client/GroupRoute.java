@@ -5,6 +5,7 @@ import dev.coracle.Member;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
@@ -13,10 +14,14 @@ import dev.coracle.internal.request.TaskCalls;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 final class GroupRoute extends Route implements GroupLocator.Client {
     /** What a call takes from the budget of calls, which counts in bytes. */
     static final int CALL_UNITS = 1024;
+
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(1);
 
     /** A location that has been checked, and the cluster of hosts for which it holds. */
     private record Place(long rootId, GroupLocations.Location location) {}
@@ -41,6 +48,9 @@ final class GroupRoute extends Route implements GroupLocator.Client {
 
     /** The replies that wait for the application's codec, which must not run on the network's threads. */
     private final ApplicationQueue replies;
+
+    /** The unanswered questions to former leaders about the query that they run. Confined to the worker. */
+    private final Map<HostTarget, CompletableFuture<MemberList>> asked = new HashMap<>();
 
     private volatile @Nullable Place place;
 
@@ -355,7 +365,8 @@ final class GroupRoute extends Route implements GroupLocator.Client {
 
         /**
          * Retries an idempotent request if its host is silent or the group has another leader. Retrying one that is merely slow
-         * would add to the load. A query may be what keeps a state machine busy, so it waits for its replica's own refusal.
+         * would add to the load. A query may be what keeps a state machine busy, so it waits for its replica's own refusal,
+         * unless that replica names another query.
          */
         @Override
         void check(long silentNanos) {
@@ -372,7 +383,24 @@ final class GroupRoute extends Route implements GroupLocator.Client {
                 abandon(Failure.Kind.TIMED_OUT, text, failure -> root.onLost(attempt, target.id, failure));
             } else if (task.isIdempotent() && replaced && !task.isReadOnly()) {
                 abandon(Failure.Kind.TIMED_OUT, text, attempt::failed);
+            } else if (replaced && target.id == believedLeader && task instanceof QueryTask<?> query) {
+                retryIfBehindAnother(MemberList.fingerprint(query.query()), text);
             }
+        }
+
+        private void retryIfBehindAnother(long fingerprint, String text) {
+            CompletableFuture<MemberList> answer = asked.get(target);
+            if (answer == null) {
+                answer = Calls.members(caller, known.location.row().clusterId(), target.address, ASK_TIMEOUT);
+                var unused = answer.whenComplete((list, error) -> schedule(() -> asked.remove(target), 0));
+                asked.put(target, answer);
+            }
+            var unused = answer.thenAccept(list -> {
+                boolean leads = ReplicaRow.hostOf(list.leader()) == target.id;
+                if (!leads && list.slowQuery() != 0 && list.slowQuery() != fingerprint) {
+                    schedule(() -> abandon(Failure.Kind.TIMED_OUT, text, attempt::failed), 0);
+                }
+            });
         }
 
         @Override
