@@ -42,7 +42,7 @@ class HostSimulationTest {
     @Tag("long")
     void someOperationsOfASeedHappenWithoutTheOthers() {
         SeedReport none = ALL.only("", "").run(1);
-        SeedReport some = ALL.only("", "0-4,200-204").run(1);
+        SeedReport some = ALL.only("", "0-4,60-64").run(1);
 
         assertThat(some.faults()).isEmpty();
         assertThat(some.operations() - none.operations()).isEqualTo(10);

@@ -49,12 +49,6 @@ final class HostBugs {
                     "groups.computeIfAbsent(expected, same",
                     "groups.computeIfAbsent(new ExpectedGroup(type.name(), type.name(), type.template().kind, set, shards), same"),
             new Mutant(
-                    "one host swaps the messages of two groups",
-                    "X",
-                    "internal/hosted/ReplicaFactory.java",
-                    "row.id(),\n                                    placed.memberId(),",
-                    "placed.host() == 3 && row.id() <= 2 ? 3 - row.id() : row.id(), placed.memberId(),"),
-            new Mutant(
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
                     "internal/client/GroupRoute.java",

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -87,9 +88,7 @@ public final class SharedLogReader implements WalReader.Records {
         journal.refresh();
         if (recordedSummary > readSummary) {
             readSummary = recordedSummary;
-            replayed = recordedSummary;
-            entries.headMap(replayed, true).clear();
-            readSummary();
+            readNewestSummary();
         }
         for (ByteBuffer next = entries.get(replayed + 1); next != null; next = entries.get(replayed + 1)) {
             replay(next.duplicate());
@@ -166,13 +165,28 @@ public final class SharedLogReader implements WalReader.Records {
 
     // ---- the summary
 
-    private void readSummary() {
-        Path path = MemberFiles.SUMMARIES.resolve(String.format(Locale.ROOT, "%016x-%016x.snap", 1, readSummary));
-        byte[] file = disk.durableBytes(path, 0, Integer.MAX_VALUE);
-        if (file == null) {
-            listener.onMissing("the journal records the summary " + path + ", which a power cut would lose");
+    private void readNewestSummary() {
+        String recorded = String.format(Locale.ROOT, "%016x-%016x.snap", 1, readSummary);
+        List<String> names = disk.durableNames(MemberFiles.SUMMARIES);
+        if (names.contains(recorded)) {
+            readSummary(recorded);
             return;
         }
+        listener.onMissing("the journal records the summary " + recorded + ", which a power cut would lose");
+        if (replayed == 0) {
+            // A start sets a damaged summary aside, and replays the journal from the one before.
+            names.stream()
+                    .filter(name -> name.endsWith(".snap") && name.compareTo(recorded) < 0)
+                    .max(String::compareTo)
+                    .ifPresent(this::readSummary);
+        }
+    }
+
+    private void readSummary(String name) {
+        replayed = Long.parseLong(name.substring(name.indexOf('-') + 1, name.indexOf('.')), 16);
+        entries.headMap(replayed, true).clear();
+        byte[] file =
+                Objects.requireNonNull(disk.durableBytes(MemberFiles.SUMMARIES.resolve(name), 0, Integer.MAX_VALUE));
         ByteBuffer in = new Fields(file, 0, file.length).field(2).field(1).remaining();
         for (int left = frame(in).getInt(1); left > 0; left--) {
             ByteBuffer head = frame(in);

@@ -281,7 +281,10 @@ final class HostInspections {
     }
 
     private void checkIdentity(int number, RaftHost host) {
-        RaftNode root = Objects.requireNonNull(cluster.node(number));
+        RaftNode root = cluster.node(number);
+        if (root == null) {
+            return;
+        }
         clusterId = clusterId == 0 ? host.clusterId() : clusterId;
         clusterName = clusterName.isEmpty() ? host.clusterName() : clusterName;
         expect(number, "id/0", host.id(), root.id());

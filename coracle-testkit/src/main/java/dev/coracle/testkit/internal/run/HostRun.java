@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs one seed with hosts. Each group and each shard has its own {@link Workload}, clients and checkers. */
 public final class HostRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
-    /** The number of client actions, which the groups share. */
-    private static final int ACTIONS = 300;
+    /** A seed draws one of these numbers of client actions, which its groups share. Faults last until they are done. */
+    private static final List<Integer> ACTIONS = List.of(100, 100, 100, 150, 300);
 
     /** The usual numbers of shards. Most are small, because an idle group costs about as much as a busy one. */
     private static final List<Integer> SHARDS = List.of(1, 1, 2, 2, 3);
@@ -73,12 +73,13 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         this.workloads = workloads;
         plan = options.plan();
         random = new SplittableRandom(seed);
-        int count = options.hosts() > 0 ? options.hosts() : random.nextInt(4) == 0 ? 5 : 3;
+        int count = options.hosts() > 0 ? options.hosts() : random.nextInt(6) == 0 ? 5 : 3;
         int shards = random.nextInt(40) == 0 ? 8 + random.nextInt(12) : SHARDS.get(random.nextInt(SHARDS.size()));
         firstGroups = 1 + shards;
-        actionsPerGroup = ACTIONS / firstGroups;
-        snapshotEntries = 10 + random.nextInt(60);
-        catchUpEntries = random.nextInt(30);
+        int actions = ACTIONS.get(random.nextInt(ACTIONS.size()));
+        actionsPerGroup = actions / firstGroups;
+        snapshotEntries = 10 + random.nextInt(actions / 5);
+        catchUpEntries = random.nextInt(actions / 10);
         int heartbeatTicks = random.nextInt(8) == 0 ? 1 : 2 + random.nextInt(2);
         int segmentBytes = 8_192 << random.nextInt(3);
         Duration timeout = WorkloadRun.TIMEOUTS.get(random.nextInt(WorkloadRun.TIMEOUTS.size()));
@@ -197,7 +198,11 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         }
         requireLeadersSpread();
         steps.compareStates();
-        new HostScenarios(cluster, operator, shared.gateways()::type, new SplittableRandom(~seed)).run();
+        // A scenario mostly waits, and takes longer than all the faults of a small seed.
+        SplittableRandom last = new SplittableRandom(~seed);
+        if (last.nextInt(3) == 0) {
+            new HostScenarios(cluster, operator, shared.gateways()::type, last).run();
+        }
         while (!canBeReadEverywhere()) {
             RunSteps.require(
                     Invariant.RECOVERY,

@@ -282,6 +282,10 @@ public final class Host {
         stalledGroup = group;
     }
 
+    public boolean hasStalledGroup() {
+        return stalledGroup != null;
+    }
+
     public boolean applicationThrows() {
         return applicationThrows;
     }
