@@ -1,5 +1,6 @@
 package dev.coracle.testkit;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
@@ -12,24 +13,23 @@ import org.junit.jupiter.api.Test;
 /** Like {@link SimulationTest}, but with more seeds. {@code coracle simulate} runs any other seed. */
 @Tag("long")
 class SimulationLongTest {
-    private static final int SEEDS = 2_000;
+    private static final int SEEDS_AT_ONCE = 10;
 
-    /** Enough for every fault to occur. These run however long they take. */
-    private static final int LEAST_SEEDS = 25;
+    /** Every fault must have occurred within so many seeds. */
+    private static final int SEEDS_FOR_ALL_FAULTS = 200;
 
-    /** After this time no further seed is started, which limits the test on a slow machine. */
+    /** After this time seeds go on only until every fault has occurred, which limits the test on a slow machine. */
     private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 60));
 
     @Test
     void clustersSurviveManySeeds() {
-        assertThat(run(false, FIXED.multipliedBy(2).dividedBy(3)).faults().keySet())
-                .as("all faults happen")
-                .isEqualTo(EnumSet.complementOf(EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_GROUPS)));
+        Set<Fault> all = EnumSet.complementOf(EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_GROUPS));
+        assertThat(run(false, FIXED.multipliedBy(2).dividedBy(3), all)).isEqualTo(all);
     }
 
     @Test
     void clustersOnDiskSurviveManySeeds() {
-        assertThat(run(true, FIXED.dividedBy(3)).faults().keySet()).containsAll(CheckpointFaults.ALL);
+        assertThat(run(true, FIXED.dividedBy(3), CheckpointFaults.ALL)).containsAll(CheckpointFaults.ALL);
     }
 
     /** The workload's state machine leaves its count out of snapshots, so some seeds fail. */
@@ -54,19 +54,24 @@ class SimulationLongTest {
         throw new AssertionError("no seed fails");
     }
 
-    private static SeedRange.Sum run(boolean onDisk, Duration time) {
+    /** Returns the faults that have occurred. */
+    private static Set<Fault> run(boolean onDisk, Duration time, Set<Fault> wanted) {
         long begin = System.nanoTime();
-        AtomicLong next = new AtomicLong(1);
-        SeedRange.Sum sum = SeedRange.run(onDisk, () -> {
-            long seed = next.getAndIncrement();
-            boolean inTime = System.nanoTime() - begin < time.toNanos();
-            return seed <= (inTime ? SEEDS : LEAST_SEEDS) ? seed : -1;
-        });
-        long nanos = System.nanoTime() - begin;
-        System.out.printf(
-                "SimulationLongTest: %d seeds in %d s, %d events a second%n",
-                sum.seeds(), nanos / 1_000_000_000, (long) (sum.events() / (nanos / 1e9)));
-        assertThat(sum.failures()).isEmpty();
-        return sum;
+        Set<Fault> occurred = EnumSet.noneOf(Fault.class);
+        long done = 0;
+        while (System.nanoTime() - begin < time.toNanos()
+                || (!occurred.containsAll(wanted) && done < SEEDS_FOR_ALL_FAULTS)) {
+            AtomicLong last = new AtomicLong(done);
+            long end = done + SEEDS_AT_ONCE;
+            SeedRange.Sum sum = SeedRange.run(onDisk, () -> {
+                long seed = last.incrementAndGet();
+                return seed <= end ? seed : -1;
+            });
+            assertThat(sum.failures()).isEmpty();
+            occurred.addAll(sum.faults().keySet());
+            done = end;
+        }
+        System.out.println("SimulationLongTest: seeds 1 to " + done);
+        return occurred;
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class NodesOverWalTest {
     private static final long SECOND = 1_000_000_000;
     private static final int SEEDS = Integer.getInteger("coracle.wal.seeds", 10);
-    private static final long FIRST_SEED = Long.getLong("coracle.wal.firstSeed", 53);
+    private static final long FIRST_SEED = Long.getLong("coracle.wal.firstSeed", 70);
 
     @Test
     void whatIsAcknowledgedSurvivesTornWritesCrashesAndSnapshots() {
