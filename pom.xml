@@ -223,7 +223,10 @@
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <!-- Each module starts a JVM for a few seconds. -->
-            <additionalJOption>-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC</additionalJOption>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+            </additionalJOptions>
             <!-- Links to other sites would make the check need the network. -->
             <detectOfflineLinks>false</detectOfflineLinks>
             <detectJavaApiLink>false</detectJavaApiLink>
