@@ -402,28 +402,25 @@ class AgentPoolTest {
         errors.clear();
     }
 
-    /** The burst's timer may run a deferred flush early, but only to wake the rounds' thread, which is missing here. */
     @Test
-    void theEndOfABurstRunsAtMostOneRound() {
+    void theFlushesAtTheEndOfABurstShareOneRound() {
         Rounds rounds = manualRounds(() -> events.add("end"));
-        Probe offered = new Probe().add();
-        Probe flushed = new Probe().add();
-        rounds.doWork(0);
+        List<Probe> flushed =
+                List.of(new Probe().does(() -> events.add("a")).add(), new Probe().does(() -> events.add("b")).add());
+        // If this thread is held up, the burst's timer takes the flushes away. The attempt is then repeated.
         await(() -> {
+            rounds.doWork(0);
             events.clear();
-            Burst.run(2, () -> {
-                offered.help.run();
-                Burst.defer(new Burst.Flush() {
-                    @Override
-                    public void flush() {}
+            Burst.run(2, () -> flushed.forEach(probe -> Burst.defer(new Burst.Flush() {
+                @Override
+                public void flush() {}
 
-                    @Override
-                    public void flushAtEnd() {
-                        flushed.help.run();
-                    }
-                });
-            });
-            return events.size() == 1 && flushed.calls.get() > 1;
+                @Override
+                public void flushAtEnd() {
+                    probe.help.run();
+                }
+            })));
+            return events.equals(List.of("a", "b", "end"));
         });
     }
 
