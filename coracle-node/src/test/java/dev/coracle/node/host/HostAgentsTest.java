@@ -202,19 +202,22 @@ class HostAgentsTest {
     }
 
     @Test
-    void aLateFollowerTakesTheHeartbeatBeforeItsTicks() {
+    void aLateFollowerSkipsTheTicksThatItHasMissed() {
         Group follower = new Group("a", 1L, 2L, 3L);
         Message heartbeat = new Message.Heartbeat(2, 1, 1, 0, Bytes.EMPTY);
         follower.node.inbound().offer(0, heartbeat);
         run();
         now += 50 * TICK;
-        follower.node.inbound().offer(0, heartbeat);
         run();
-        assertThat(follower.sent).hasSize(2).allMatch(Message.HeartbeatReply.class::isInstance);
-
         now += 50 * TICK;
         run();
-        assertThat(follower.sent).hasSizeGreaterThan(2);
+        assertThat(follower.sent).singleElement().isInstanceOf(Message.HeartbeatReply.class);
+
+        for (int tick = 0; tick < 20; tick++) {
+            now += TICK;
+            run();
+        }
+        assertThat(follower.sent).hasSizeGreaterThan(1);
     }
 
     @Test

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Ticks {
     private final long tickNanos;
-    private final int electionTicks;
     private final @Nullable Double phase;
+
+    /** The most ticks that are counted at once. */
+    private int maxDue;
 
     /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
     private boolean started;
@@ -24,7 +26,7 @@ public final class Ticks {
 
     public Ticks(NodeSettings settings) {
         tickNanos = settings.tickNanos;
-        electionTicks = settings.electionTicks;
+        maxDue = settings.electionTicks;
         phase = settings.tickPhase;
     }
 
@@ -51,7 +53,7 @@ public final class Ticks {
             return 0;
         }
         upToNanos += due * tickNanos;
-        return (int) Math.min(due, electionTicks);
+        return (int) Math.min(due, maxDue);
     }
 
     /** Tells whether the ticks fall at given moments, at which the event loop must ask to be run. */
@@ -64,9 +66,13 @@ public final class Ticks {
         return started ? Math.max(0, upToNanos + tickNanos - nowNanos) : 0;
     }
 
-    /** Tells whether more than one tick is due. */
-    public boolean areLate(long nowNanos) {
-        return started && nowNanos - upToNanos >= 2 * tickNanos;
+    /**
+     * Makes up for no missed tick from now on, for an event loop that waits behind those of other nodes. On an overloaded
+     * host, time then slows down. Otherwise late leaders would send extra heartbeats and late followers would campaign, which
+     * would add to the load. Slow ticks are safe, because a leader's lease ends by the clock.
+     */
+    public void skipMissed() {
+        maxDue = 1;
     }
 
     /** Counts one tick. */

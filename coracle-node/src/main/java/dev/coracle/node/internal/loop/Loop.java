@@ -255,11 +255,12 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Prepares this loop for a thread that other loops share. When it is late, it takes messages before ticks. After the
+     * Prepares this loop for a thread that other loops share. When it is late, it skips the missed ticks. After the
      * node's stop, the caller must call {@link #closeViews}.
      */
     public void shareThread() {
         sharesThread = true;
+        ticks.skipMissed();
     }
 
     /** Tells whether {@link #restNanos} covers the ticks. Otherwise the loop needs a turn every half tick. */
@@ -304,11 +305,6 @@ public final class Loop extends NodeAgent {
         boolean room = writes.hasRoom();
         long tickBefore = ticks.now();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
-        if (room && sharesThread && ticks.areLate(nowNanos)) {
-            // The leader's heartbeats may have waited as long as the ticks. Counting those first would start an
-            // election.
-            work += messageIntake.take(nowNanos);
-        }
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
         }

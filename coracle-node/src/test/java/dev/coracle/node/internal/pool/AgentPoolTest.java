@@ -405,21 +405,24 @@ class AgentPoolTest {
     @Test
     void theFlushesAtTheEndOfABurstShareOneRound() {
         Rounds rounds = manualRounds(() -> events.add("end"));
-        List<Probe> flushed =
-                List.of(new Probe().does(() -> events.add("a")).add(), new Probe().does(() -> events.add("b")).add());
+        List<Probe> flushed = List.of(
+                new Probe().does(() -> events.add("a")).add(),
+                new Probe().does(() -> events.add("b")).add());
         // If this thread is held up, the burst's timer takes the flushes away. The attempt is then repeated.
         await(() -> {
             rounds.doWork(0);
             events.clear();
-            Burst.run(2, () -> flushed.forEach(probe -> Burst.defer(new Burst.Flush() {
-                @Override
-                public void flush() {}
+            Burst.run(
+                    2,
+                    () -> flushed.forEach(probe -> Burst.defer(new Burst.Flush() {
+                        @Override
+                        public void flush() {}
 
-                @Override
-                public void flushAtEnd() {
-                    probe.help.run();
-                }
-            })));
+                        @Override
+                        public void flushAtEnd() {
+                            probe.help.run();
+                        }
+                    })));
             return events.equals(List.of("a", "b", "end"));
         });
     }
