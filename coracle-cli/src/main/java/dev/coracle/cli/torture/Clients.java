@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,17 +42,38 @@ final class Clients {
     private volatile boolean isOver;
     private volatile @Nullable Throwable failure;
 
+    /** How a client's writes and linearizable reads reach the cluster. */
+    @FunctionalInterface
+    interface Route {
+        /** Writes a value, or reads if it is null. The route may ignore the member. */
+        Web.Answer send(Member member, long key, @Nullable String value) throws InterruptedException;
+    }
+
     /** Clients that do nothing yet. */
     Clients(List<Member> members, Recorder recorder) {
         this.members = members;
         this.recorder = recorder;
     }
 
-    /** Begins. */
-    void start(long seed) {
+    private static Route through(Web web) {
+        return (member, key, value) -> value == null
+                ? web.get(member.process(), "/store/" + key)
+                : web.put(member.process(), "/store/" + key + "/" + value);
+    }
+
+    /**
+     * Begins.
+     *
+     * @param outside opens a route with a timeout, for two of three clients; null if all use the members' web API
+     */
+    void start(long seed, @Nullable Function<Duration, Route> outside) {
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 1; i <= COUNT; i++) {
-            Client client = new Client("client " + i, i <= PATIENT_CLIENTS ? patient : impatient, random.split());
+            boolean isPatient = i <= PATIENT_CLIENTS;
+            Web web = isPatient ? patient : impatient;
+            Route route =
+                    outside == null || i % 3 == 2 ? through(web) : outside.apply(isPatient ? Web.PATIENT : PATIENCE);
+            Client client = new Client("client " + i, web, route, random.split());
             Thread thread = new Thread(client::run, "torture-client-" + i);
             thread.setDaemon(true);
             threads.add(thread);
@@ -78,31 +100,32 @@ final class Clients {
 
     /** A write of a fresh key through a member. */
     Outcome writeOnce(String client, Member member) throws InterruptedException {
-        return writeOnce(client, patient, member);
+        return writeOnce(client, through(patient), member);
     }
 
-    private Outcome writeOnce(String client, Web web, Member member) throws InterruptedException {
+    private Outcome writeOnce(String client, Route route, Member member) throws InterruptedException {
         long key = nextOnceKey.getAndIncrement();
         String value = "v" + values.incrementAndGet();
-        Outcome outcome = write(client, web, member, key, value);
+        Outcome outcome = write(client, route, member, key, value);
         recorder.addOnceWrite(new OnceWrite(key, value, outcome));
         return outcome;
     }
 
     /** A write. */
-    private Outcome write(String client, Web web, Member member, long key, String value) throws InterruptedException {
+    private Outcome write(String client, Route route, Member member, long key, String value)
+            throws InterruptedException {
         int operation = recorder.write(client, key, value);
-        return recorder.written(operation, web.put(member.process(), "/store/" + key + "/" + value));
+        return recorder.written(operation, route.send(member, key, value));
     }
 
     /** A linearizable read. */
     Web.Answer read(String client, Member member, long key) throws InterruptedException {
-        return read(client, patient, member, key);
+        return read(client, through(patient), member, key);
     }
 
-    private Web.Answer read(String client, Web web, Member member, long key) throws InterruptedException {
+    private Web.Answer read(String client, Route route, Member member, long key) throws InterruptedException {
         int operation = recorder.read(client, key);
-        Web.Answer answer = web.get(member.process(), "/store/" + key);
+        Web.Answer answer = route.send(member, key, null);
         recorder.wasRead(operation, answer);
         return answer;
     }
@@ -122,11 +145,13 @@ final class Clients {
     private final class Client {
         private final String name;
         private final Web web;
+        private final Route route;
         private final SplittableRandom random;
 
-        Client(String name, Web web, SplittableRandom random) {
+        Client(String name, Web web, Route route, SplittableRandom random) {
             this.name = name;
             this.web = web;
+            this.route = route;
             this.random = random;
         }
 
@@ -149,16 +174,16 @@ final class Clients {
             long shared = sharedKeys().get(random.nextInt(SHARED_KEYS));
             int kind = random.nextInt(10);
             if (kind < 4) {
-                return write(name, web, member, shared, "v" + values.incrementAndGet());
+                return write(name, route, member, shared, "v" + values.incrementAndGet());
             } else if (kind < 7) {
-                return Recorder.outcome(read(name, web, member, shared));
+                return Recorder.outcome(read(name, route, member, shared));
             } else if (kind == 7) {
                 return readStale(name, web, member, shared);
             } else if (kind == 8) {
-                return writeOnce(name, web, member);
+                return writeOnce(name, route, member);
             }
             OnceWrite recent = recorder.onceWrite(random.nextInt(RECENT));
-            return Recorder.outcome(read(name, web, member, recent == null ? shared : recent.key()));
+            return Recorder.outcome(read(name, route, member, recent == null ? shared : recent.key()));
         }
     }
 }

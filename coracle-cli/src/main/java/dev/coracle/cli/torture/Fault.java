@@ -27,7 +27,13 @@ enum Fault {
     /** Its connections break, those of clients too. */
     RESET(0, 0),
     /** What it sends leaves at 512 kbit a second. */
-    SLOW_LINK(2_000, 5_000);
+    SLOW_LINK(2_000, 5_000),
+    /** Each of its syncs takes 300 ms longer. */
+    SLOW_SYNC(2_000, 5_000),
+    /** It is killed, and comes back with an empty directory. */
+    REPLACE(100, 2_000),
+    /** It is killed, and comes back with damage in each file of one group. After a while it is replaced. */
+    DAMAGE(6_000, 9_000);
 
     final int minHoldMillis;
     final int maxHoldMillis;
@@ -40,6 +46,16 @@ enum Fault {
     /** Whether it strikes all members at once. */
     boolean isOfAll() {
         return this == KILL_ALL || this == POWER_ALL;
+    }
+
+    /** Whether it destroys a member's data, so that all others must have theirs. */
+    boolean destroysData() {
+        return this == REPLACE || this == DAMAGE;
+    }
+
+    /** Whether it is done to hosts only. */
+    boolean needsHosts() {
+        return this == SLOW_SYNC || destroysData();
     }
 
     /** Whether it needs file systems that can lose their power. */

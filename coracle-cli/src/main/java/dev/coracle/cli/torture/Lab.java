@@ -16,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +56,13 @@ final class Lab {
             lab.means.put(fault, new Means(true, "SIGKILL"));
         }
         lab.means.put(Fault.PAUSE, new Means(true, "SIGSTOP, SIGCONT"));
+        lab.means.put(Fault.REPLACE, new Means(true, "SIGKILL, and the data directory is deleted"));
+        lab.means.put(Fault.DAMAGE, new Means(true, "SIGKILL, and bytes in one group's files are overwritten"));
         lab.tryStrace();
+        Means strace = Objects.requireNonNull(lab.means.get(Fault.EIO));
+        lab.means.put(
+                Fault.SLOW_SYNC,
+                strace.isThere ? new Means(true, "strace -e inject=fdatasync,fsync:" + Strace.DELAY) : strace);
         lab.makeVolumes(members, confined);
         lab.makeNetwork(members, confined);
         return lab;

@@ -136,6 +136,11 @@ final class Member {
         process.awaitEnd();
     }
 
+    /** From the next start on its process is told these options. */
+    void setOptions(List<String> otherOptions) {
+        options = otherOptions;
+    }
+
     /** From the next start on its process is this one, which goes on with the same data at the same addresses. */
     void replace(MemstoreProcess other, List<String> otherOptions) {
         options = otherOptions;

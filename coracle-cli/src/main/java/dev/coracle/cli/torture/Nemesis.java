@@ -168,7 +168,7 @@ final class Nemesis {
             begin(step, members, "all");
             return true;
         }
-        if (active.size() >= MAX_AT_ONCE) {
+        if (active.size() >= MAX_AT_ONCE || (step.fault().destroysData() && !allAreWhole())) {
             return false;
         }
         int first = step.onLeader() ? leaderOr(step.member()) : step.member();
@@ -180,6 +180,13 @@ final class Nemesis {
             }
         }
         return false;
+    }
+
+    /** Whether no fault lasts, and every member votes and serves. Only then may one of them lose its data. */
+    private boolean allAreWhole() throws InterruptedException {
+        return active.isEmpty()
+                && Waiting.all(
+                        members, member -> web.get(member.process(), "/digest").isOk());
     }
 
     private int leaderOr(int otherwise) throws InterruptedException {
@@ -264,6 +271,15 @@ final class Nemesis {
                 net().slow(here);
                 yield () -> net().hurry(here);
             }
+            case SLOW_SYNC ->
+                Strace.attach(target.process().pid(), Strace.DELAY, folder.resolve("slow-" + ++traces))::detach;
+            case REPLACE -> wipe(target);
+            case DAMAGE -> {
+                target.kill();
+                target.volume().damageGroup(step.atMillis());
+                target.start();
+                yield () -> wipe(target).run();
+            }
         };
         done.merge(fault, 1, Integer::sum);
         active.add(new Active(
@@ -295,6 +311,12 @@ final class Nemesis {
     private static Undo kill(List<Member> targets) {
         targets.forEach(Member::kill);
         return () -> startAll(targets);
+    }
+
+    private static Undo wipe(Member target) throws IOException, ShellException, InterruptedException {
+        target.kill();
+        target.volume().wipe();
+        return target::start;
     }
 
     private static void startAll(List<Member> targets) throws IOException, ShellException, InterruptedException {

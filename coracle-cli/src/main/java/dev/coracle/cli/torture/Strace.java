@@ -7,8 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Runs strace on a live process to make its sync calls fail, or return without syncing. */
+/** Runs strace on a live process to make its sync calls fail, take longer, or return without syncing. */
 final class Strace {
+    /** The injection that makes a sync slow, in microseconds. */
+    static final String DELAY = "delay_enter=300000";
+
     private static final int ATTACH_SECONDS = 10;
     private static final int PAUSE_MILLIS = 10;
     private static final String SYNCS = "fdatasync,fsync,sync_file_range,syncfs";

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -56,6 +57,8 @@ final class Torture implements Run {
     private final List<Member> members = new CopyOnWriteArrayList<>();
 
     private final List<Check> checks = new ArrayList<>();
+    /** Null if the members are memstores. */
+    private final @Nullable Hosts hosts;
 
     /**
      * What a run is asked for.
@@ -65,6 +68,7 @@ final class Torture implements Run {
      * @param faults what may be done to them; empty for all that there can be
      * @param isLying whether syncs are lies
      * @param isOnDisk whether the states are in RocksDB
+     * @param isOfHosts whether the members are hosts with shards
      * @param older the jar of an older version, with which all begin and from which they are upgraded; null for none
      * @param withOlderMembers whether members of this version are told of those that are older, until there is none
      * @param folder where everything goes
@@ -78,6 +82,7 @@ final class Torture implements Run {
             Set<Fault> faults,
             boolean isLying,
             boolean isOnDisk,
+            boolean isOfHosts,
             @Nullable Path older,
             boolean withOlderMembers,
             Path folder,
@@ -114,6 +119,7 @@ final class Torture implements Run {
     Torture(Options options, Consumer<String> out) {
         this.options = options;
         this.out = out;
+        hosts = options.isOfHosts ? new Hosts(options, members) : null;
     }
 
     @Override
@@ -126,7 +132,7 @@ final class Torture implements Run {
         // In an upgrade somebody joins.
         int most = options.older == null ? options.nodes : options.nodes + 1;
         Lab lab = Lab.build(options.folder, most, options.confined, options.isLying);
-        try {
+        try (hosts) {
             Set<Fault> faults = options.older == null ? choose(lab) : Set.of();
             startMembers(lab);
             torture(lab, faults);
@@ -144,7 +150,9 @@ final class Torture implements Run {
 
     private Set<Fault> choose(Lab lab) throws NotHereException {
         say("  %-10s %-4s %s", "fault", "here", "how, or why not");
-        for (Fault fault : Fault.values()) {
+        Set<Fault> possible = EnumSet.allOf(Fault.class);
+        possible.removeIf(fault -> fault.needsHosts() && hosts == null);
+        for (Fault fault : possible) {
             Lab.Means means = Objects.requireNonNull(lab.means().get(fault), fault.name());
             say("  %-10s %-4s %s", fault, means.isThere() ? "yes" : "no", means.text());
             if (options.faults.contains(fault) && !means.isThere()) {
@@ -155,7 +163,8 @@ final class Torture implements Run {
             throw new NotHereException("a disk that lies needs strace: "
                     + Objects.requireNonNull(lab.means().get(Fault.EIO)).text());
         }
-        return options.faults.isEmpty() ? lab.faults() : options.faults;
+        possible.retainAll(lab.faults());
+        return options.faults.isEmpty() ? possible : options.faults;
     }
 
     // ---- the members
@@ -213,11 +222,11 @@ final class Torture implements Run {
                         ? ThisProgram.command(ThisProgram.SMALL, options.mainClass)
                         // A jar names those that it needs.
                         : ThisProgram.command(ThisProgram.SMALL, String.valueOf(options.older), options.mainClass));
+        if (hosts != null) {
+            launch.addAll(List.of("torture", Hosts.AS_HOST));
+        }
         return new MemstoreProcess(
-                index + 1,
-                lab.volume(index).root().resolve("data"),
-                options.folder.resolve("member-" + (index + 1) + ".log"),
-                launch);
+                index + 1, lab.volume(index).data(), options.folder.resolve("member-" + (index + 1) + ".log"), launch);
     }
 
     private static void choosePorts(Lab lab, Member member) throws IOException {
@@ -243,6 +252,9 @@ final class Torture implements Run {
         }
         Files.writeString(cluster, text);
         for (Member member : members) {
+            if (hosts != null) {
+                member.setOptions(hosts.memberOptions());
+            }
             member.start();
         }
         boolean started = Waiting.until(
@@ -274,17 +286,22 @@ final class Torture implements Run {
                 member.lie();
             }
         }
-        say("Torturing them for %s, seed %d", text(options.time), options.seed);
         Recorder recorder = new Recorder(System::nanoTime);
         Clients clients = new Clients(members, recorder);
+        clients.start(options.seed, hosts == null ? null : hosts::connect);
+        if (hosts != null) {
+            hosts.awaitHousekeeping(CALM_TIMEOUT);
+        }
+        say("Torturing them for %s, seed %d", text(options.time), options.seed);
         Nemesis nemesis = new Nemesis(lab, members, options.folder, text -> say("%s", text));
-        clients.start(options.seed);
+        List<Step> plan = options.isLying
+                ? Plan.powerCuts(options.time)
+                : Plan.of(options.seed, options.nodes, faults, options.time);
         if (options.older != null) {
             upgrade(lab, nemesis, new Progress(recorder));
+        } else if (hosts != null) {
+            nemesis.run(plan, options.time, new Progress(recorder));
         } else {
-            List<Step> plan = options.isLying
-                    ? Plan.powerCuts(options.time)
-                    : Plan.of(options.seed, options.nodes, faults, options.time);
             // Not in an upgrade: older versions take no backups, or incomplete ones.
             try (Backups backups = new Backups(options, members, clients, recorder)) {
                 backups.start();
@@ -324,6 +341,9 @@ final class Torture implements Run {
                 areEqual ? states.iterator().next() : states.toString());
         readBack(clients, recorder);
         judge(recorder, nemesis);
+        if (hosts != null) {
+            checks.addAll(hosts.judge());
+        }
         report(recorder, nemesis);
     }
 
@@ -381,10 +401,10 @@ final class Torture implements Run {
     /** What a member holds, in words; "none" without an answer. */
     private String state(Member member) throws InterruptedException {
         JsonNode digest = web.json(member.process(), "/digest");
-        return digest.isMissingNode()
-                ? "none"
-                : digest.path("entries").asText() + " entries, SHA-256 "
-                        + digest.path("sha256").asText();
+        String hash = hosts == null
+                ? "SHA-256 " + digest.path("sha256").asText()
+                : "by shard " + digest.path("shards").asText();
+        return digest.isMissingNode() ? "none" : digest.path("entries").asText() + " entries, " + hash;
     }
 
     /** Reads every key that was ever asked for; what was written once shows by itself whether it is there. */

@@ -3,6 +3,8 @@ package dev.coracle.cli.torture;
 import dev.coracle.cli.torture.Shell.ShellException;
 import dev.coracle.cli.torture.Torture.Check;
 import dev.coracle.cli.torture.Torture.NotHereException;
+import dev.coracle.cli.torture.host.HostProgram;
+import dev.coracle.cli.torture.host.ShardedMap;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.node.FileDisk;
@@ -111,8 +113,18 @@ public final class TortureCommand implements Callable<Integer> {
                             + " told so until all are upgraded.")
     private boolean withOlderMembers;
 
-    @Option(names = "--on-disk", description = "The memstores keep their entries in RocksDB.")
+    @Option(names = "--on-disk", description = "The members keep their entries in RocksDB.")
     private boolean isOnDisk;
+
+    @Option(
+            names = "--hosts",
+            description =
+                    "Instead of memstores: hosts, 3 by default, with a map in " + ShardedMap.SHARDS
+                            + " shards. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's files). No backups are taken.")
+    private boolean isOfHosts;
+
+    @Option(names = Hosts.AS_HOST, hidden = true, arity = "1..*", description = "This process is a tortured host.")
+    private @Nullable List<String> hostArguments;
 
     @Option(
             names = "--store",
@@ -171,6 +183,10 @@ public final class TortureCommand implements Callable<Integer> {
         require(
                 !isOnDisk || (!isOfStore && older == null),
                 "--on-disk: cannot be given with --store or --upgrade-from");
+        require(!isOfHosts || (!isOfStore && older == null), "--hosts: cannot be given with --store or --upgrade-from");
+        for (Fault fault : faults()) {
+            require(isOfHosts || !fault.needsHosts(), "--faults: " + fault + " needs --hosts");
+        }
         if (seed == null) {
             seed = ThreadLocalRandom.current().nextLong(1_000_000);
         }
@@ -178,6 +194,11 @@ public final class TortureCommand implements Callable<Integer> {
             if (part != null) {
                 StoreProcesses.play(part, this::print);
                 return CommandLine.ExitCode.OK;
+            }
+            if (hostArguments != null) {
+                endWithInput(System.in, Thread.currentThread());
+                print(HostProgram.run(hostArguments, isOnDisk));
+                return CommandLine.ExitCode.SOFTWARE;
             }
             // Signals need no namespaces.
             if (isInside || confined != null || isOfStore) {
@@ -247,6 +268,9 @@ public final class TortureCommand implements Callable<Integer> {
         if (isOnDisk) {
             command.add("--on-disk");
         }
+        if (isOfHosts) {
+            command.add("--hosts");
+        }
         if (older != null) {
             command.addAll(List.of("--upgrade-from", older.toString()));
         }
@@ -272,7 +296,7 @@ public final class TortureCommand implements Callable<Integer> {
     private int torture() throws IOException, InterruptedException {
         long chosen = seed == null ? 0 : seed;
         Path where = folder();
-        int defaultNodes = isOfStore ? 3 : (int) Math.floorMod(chosen, 3L) + 3;
+        int defaultNodes = isOfStore || isOfHosts ? 3 : (int) Math.floorMod(chosen, 3L) + 3;
         Torture.Options asked = new Torture.Options(
                 time(),
                 nodes == null ? defaultNodes : nodes,
@@ -280,6 +304,7 @@ public final class TortureCommand implements Callable<Integer> {
                 faults(),
                 isLying,
                 isOnDisk,
+                isOfHosts,
                 older == null ? null : older.toRealPath(),
                 withOlderMembers,
                 where,
@@ -356,6 +381,7 @@ public final class TortureCommand implements Callable<Integer> {
                                 + String.join(
                                         ",", faults.stream().map(Fault::name).toList()))
                 + (isOfStore ? " --store" : "")
+                + (isOfHosts ? " --hosts" : "")
                 + (isOnDisk ? " --on-disk" : "")
                 + (isLying ? " --lying-disk" : "")
                 + (older == null ? "" : " --upgrade-from " + older)

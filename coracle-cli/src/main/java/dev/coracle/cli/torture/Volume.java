@@ -1,12 +1,16 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.Shell.ShellException;
+import dev.coracle.examples.Folders;
+import dev.coracle.wal.shared.HostLayout;
+import dev.coracle.wal.shared.HostStorage;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The file system that a member has for itself. */
 final class Volume {
@@ -60,6 +64,41 @@ final class Volume {
     /** Where it is mounted. */
     Path root() {
         return root;
+    }
+
+    /** The member's data directory. */
+    Path data() {
+        return root.resolve("data");
+    }
+
+    /** Deletes the data directory, so that no loss of power brings it back. */
+    void wipe() throws IOException, ShellException, InterruptedException {
+        Folders.delete(data());
+        sync();
+    }
+
+    /** Overwrites the middle of each file of one of a host's groups, which {@code choice} selects. Spares the root group. */
+    void damageGroup(int choice) throws IOException {
+        HostLayout layout = new HostLayout(data());
+        List<Path> files;
+        try (Stream<Path> all = Files.walk(data())) {
+            files = all.filter(file -> file.startsWith(layout.groups()) && Files.isRegularFile(file))
+                    .filter(file -> !file.startsWith(layout.group(HostStorage.ROOT)))
+                    .sorted()
+                    .toList();
+        }
+        if (files.isEmpty()) {
+            return;
+        }
+        Path key = layout.groups().relativize(files.get(choice % files.size())).getName(0);
+        for (Path file : files) {
+            if (file.startsWith(layout.groups().resolve(key))) {
+                try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+                    open.seek(open.length() / 2);
+                    open.writeBytes("damaged");
+                }
+            }
+        }
     }
 
     /** Makes it, empty, and mounts it. */

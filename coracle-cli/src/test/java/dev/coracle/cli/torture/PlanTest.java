@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PlanTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
-    private static final Set<Fault> ALL = EnumSet.allOf(Fault.class);
+    /** Those of memstores. */
+    private static final Set<Fault> ALL = EnumSet.range(Fault.KILL, Fault.SLOW_LINK);
 
     @Test
     void theSeedDecides() {

@@ -27,6 +27,8 @@ class TortureCommandTest {
         "--faults=FLOOD, FLOOD",
         "--lying-disk --faults=KILL, cannot be given with --lying-disk",
         "--store --faults=KILL, --store: cannot be given with --faults",
+        "--hosts --store, --hosts: cannot be given with --store",
+        "--faults=DAMAGE, --faults: DAMAGE needs --hosts",
         "--older-members, --older-members: needs --upgrade-from",
         "--upgrade-from=no-such.jar, --upgrade-from: no-such.jar is no file",
         "--upgrade-from=pom.xml --faults=KILL, cannot be given with --upgrade-from",

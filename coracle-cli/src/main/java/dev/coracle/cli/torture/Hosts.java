@@ -1,0 +1,99 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.HostClient;
+import dev.coracle.cli.torture.Shell.ShellException;
+import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.cli.torture.host.Events;
+import dev.coracle.cli.torture.host.Events.Event;
+import dev.coracle.cli.torture.host.HostProgram;
+import dev.coracle.cli.torture.host.ShardedMap;
+import dev.coracle.commands.WalCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+
+/** What a run has in addition if its members are hosts: clients outside of them, and checks of their shared logs. */
+final class Hosts implements AutoCloseable {
+    /** The option of {@code torture} that makes it a host. The host's arguments follow. */
+    static final String AS_HOST = "--as-host";
+
+    private final Torture.Options options;
+    private final List<Member> members;
+    private final Path eventFile;
+    private final Events events;
+    private final List<HostClient> clients = new ArrayList<>();
+
+    Hosts(Torture.Options options, List<Member> members) {
+        this.options = options;
+        this.members = members;
+        eventFile = options.folder().resolve("events");
+        events = new Events(eventFile);
+    }
+
+    /** The options of each host, once all have their addresses. With them, a host that has lost its files replaces itself. */
+    List<String> memberOptions() {
+        return List.of(
+                HostProgram.FOUNDERS,
+                String.join(",", addresses()),
+                HostProgram.EVENTS,
+                eventFile.toString(),
+                "--on-disk=" + options.isOnDisk());
+    }
+
+    private List<String> addresses() {
+        return members.stream().map(member -> member.process().raftAddress()).toList();
+    }
+
+    /** Opens a {@link HostClient}, which chooses the hosts by itself. */
+    Clients.Route connect(Duration timeout) {
+        HostClient client = HostClient.builder()
+                .addresses(addresses())
+                .requestTimeout(timeout)
+                .open();
+        clients.add(client);
+        ShardedMap map = ShardedMap.of(client, options.isOnDisk());
+        return (member, key, value) -> map.send(key, value);
+    }
+
+    /** Waits until the load has caused housekeeping and snapshots, so that the faults meet their files on a slow machine too. */
+    void awaitHousekeeping(Duration timeout) throws IOException, ShellException, InterruptedException {
+        Waiting.until(
+                timeout,
+                () -> events.count(Event.SEGMENT_FREED) >= members.size()
+                        && events.count(Event.SNAPSHOT_WRITTEN) >= members.size());
+    }
+
+    /** Kills the hosts, and judges what they have done on their disks. */
+    List<Check> judge() throws IOException {
+        members.forEach(Member::kill);
+        List<String> damage = new ArrayList<>();
+        for (Member member : members) {
+            StringWriter report = new StringWriter();
+            PrintWriter out = new PrintWriter(report);
+            CommandLine wal = new CommandLine(new WalCommand()).setOut(out).setErr(out);
+            if (wal.execute("verify", member.volume().data().toString()) != CommandLine.ExitCode.OK) {
+                damage.add(member.name() + ": " + report.toString().strip());
+            }
+        }
+        int freed = events.count(Event.SEGMENT_FREED);
+        int written = events.count(Event.SNAPSHOT_WRITTEN);
+        return List.of(
+                Check.of("wal verify finds no damage", members.size(), "directories", damage),
+                Check.of("housekeeping has freed the shared logs", freed, "segments", List.of()),
+                Check.of(
+                        "the groups have taken snapshots",
+                        written,
+                        "written, " + events.count(Event.SNAPSHOT_RECEIVED) + " received from leaders",
+                        List.of()));
+    }
+
+    @Override
+    public void close() {
+        clients.forEach(HostClient::close);
+    }
+}

@@ -1,0 +1,142 @@
+package dev.coracle.cli.torture.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.coracle.Consistency;
+import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
+import dev.coracle.HostStatus;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.StartException;
+import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.transport.HostPort;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+
+/**
+ * The process of a tortured host. It takes a memstore's arguments, and serves the part of a memstore's web API that torture
+ * uses, so the same code starts, hurts and judges both.
+ */
+public final class HostProgram {
+    /** The option with the addresses of all hosts, separated by commas. */
+    public static final String FOUNDERS = "--founders";
+    /** The option with the file of the {@link Events}. */
+    public static final String EVENTS = "--events";
+
+    private static final int SEGMENT_BYTES = 256 << 10;
+
+    private final RaftHost host;
+    private final GroupType<Shard.Request, String, Shard> type;
+    private final List<String> founders;
+    private final ShardedMap map;
+
+    private HostProgram(RaftHost host, GroupType<Shard.Request, String, Shard> type, List<String> founders) {
+        this.host = host;
+        this.type = type;
+        this.founders = founders;
+        map = new ShardedMap(host.shards(ShardedMap.NAME, type));
+    }
+
+    /** Runs a host until it stops or the thread is interrupted, and returns why it has stopped or did not start. */
+    public static String run(List<String> arguments, boolean isOnDisk) throws IOException, InterruptedException {
+        List<String> founders = List.of(option(arguments, FOUNDERS).split(",", -1));
+        GroupType<Shard.Request, String, Shard> type = ShardedMap.type(isOnDisk);
+        try (RaftHost host = RaftHost.builder()
+                .raftAddress(option(arguments, "--raft-addr"))
+                .dataDirectory(Path.of(option(arguments, "--data-dir")))
+                .founders(founders.toArray(String[]::new))
+                .segmentBytes(SEGMENT_BYTES)
+                .storageObserver(new Events(Path.of(option(arguments, EVENTS))))
+                .shards(ShardedMap.NAME, type, ShardedMap.SHARDS)
+                .start()) {
+            new HostProgram(host, type, founders).serve(HostPort.parse(option(arguments, "--web-server"), "address"));
+            return host.stopped().get().text();
+        } catch (StartException | StorageException | ExecutionException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    private static String option(List<String> arguments, String name) {
+        return arguments.get(arguments.indexOf(name) + 1);
+    }
+
+    private void serve(HostPort address) throws IOException {
+        // Otherwise each answer waits 40 ms for an acknowledgement of its header.
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+        HttpServer server = HttpServer.create(new InetSocketAddress(address.host(), address.port()), 0);
+        server.setExecutor(Executors.newCachedThreadPool());
+        server.createContext("/", this::respond);
+        server.start();
+    }
+
+    private void respond(HttpExchange exchange) throws IOException {
+        Answer answer;
+        try {
+            answer = answer(
+                    exchange.getRequestURI().getPath().split("/", -1),
+                    exchange.getRequestURI().getQuery() != null);
+        } catch (RuntimeException e) {
+            answer = new Answer(500, e.toString());
+        }
+        try (exchange) {
+            exchange.sendResponseHeaders(answer.status(), 0);
+            exchange.getResponseBody().write(answer.text().getBytes(UTF_8));
+        }
+    }
+
+    private Answer answer(String[] path, boolean isStale) {
+        return switch (path[1]) {
+            case "store" -> {
+                long key = Long.parseLong(path[2]);
+                yield isStale
+                        ? ShardedMap.await(
+                                replica(map.groupOf(key)).read(Consistency.STALE, shard -> shard.value(path[2])))
+                        : map.send(key, path.length > 3 ? path[3] : null);
+            }
+            case "leader" -> leader();
+            case "digest" -> digest();
+            default -> new Answer(200, host.status().toString());
+        };
+    }
+
+    private Raft<Shard.Request, String, Shard> replica(String group) {
+        return host.replica(group, type)
+                .orElseThrow(() -> new IllegalStateException("the replica of " + group + " does not run"));
+    }
+
+    /** This host's place among the founders, from 1, if it leads the root group. Its id changes when it is replaced. */
+    private Answer leader() {
+        return host.memberStatus().join().leader() == host.id()
+                ? new Answer(200, String.valueOf(founders.indexOf(host.raftAddress()) + 1))
+                : new Answer(503, "another host leads");
+    }
+
+    /** A hash of each replica, read linearizably. It fails unless exactly the present hosts vote in every group. */
+    private Answer digest() {
+        HostStatus status = host.status();
+        List<Long> hosts = status.hosts().stream().map(member -> member.id()).toList();
+        List<String> hashes = new ArrayList<>();
+        int count = 0;
+        for (GroupStatus group : status.groups()) {
+            if (hosts.size() != founders.size() || !group.voters().equals(hosts)) {
+                return new Answer(503, "the hosts are " + hosts + ", and " + group);
+            }
+            Map<String, String> entries =
+                    replica(group.name()).read(Shard::entries).join();
+            count += entries.size();
+            hashes.add(HexFormat.of().toHexDigits(entries.toString().hashCode()));
+        }
+        return new Answer(200, "{\"entries\": " + count + ", \"shards\": \"" + String.join(" ", hashes) + "\"}");
+    }
+}

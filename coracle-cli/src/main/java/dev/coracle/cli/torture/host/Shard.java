@@ -1,0 +1,103 @@
+package dev.coracle.cli.torture.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.Codec;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.rocksdb.RocksDbStateMachine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The state machine of one shard: a map of texts. Each result is a value, or empty if there is none. */
+interface Shard extends QueryableStateMachine<Shard.Request, String> {
+    /** A command or a query. */
+    sealed interface Request {}
+
+    /** A command. Its padding only fills the log. */
+    record Put(String key, String value, String padding) implements Request {}
+
+    /** A query. */
+    record Get(String key) implements Request {}
+
+    /** The value at a key; empty if there is none. */
+    String value(String key);
+
+    /** Sets the value at a key. */
+    void set(String key, String value);
+
+    /** A sorted copy of all entries. */
+    Map<String, String> entries();
+
+    @Override
+    default String apply(Request command) {
+        Put put = (Put) command;
+        set(put.key(), put.value());
+        return put.value();
+    }
+
+    @Override
+    default String query(Request query) {
+        return value(((Get) query).key());
+    }
+
+    /** A shard on the heap. */
+    final class OnHeap implements Shard {
+        record State(Map<String, String> entries) {}
+
+        private static final Codec<State> STATE = Codec.records(State.class);
+
+        private Map<String, String> entries = new TreeMap<>();
+
+        @Override
+        public String value(String key) {
+            return entries.getOrDefault(key, "");
+        }
+
+        @Override
+        public void set(String key, String value) {
+            entries.put(key, value);
+        }
+
+        @Override
+        public Map<String, String> entries() {
+            return new TreeMap<>(entries);
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            State copy = new State(entries());
+            return out -> out.write(STATE.encode(copy));
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            entries = new TreeMap<>(STATE.decode(in.readAllBytes()).entries());
+        }
+    }
+
+    /** A shard in RocksDB. */
+    final class OnDisk extends RocksDbStateMachine<Request, String> implements Shard {
+        @Override
+        public String value(String key) {
+            byte[] value = get(key.getBytes(UTF_8));
+            return value == null ? "" : new String(value, UTF_8);
+        }
+
+        @Override
+        public void set(String key, String value) {
+            put(key.getBytes(UTF_8), value.getBytes(UTF_8));
+        }
+
+        @Override
+        public Map<String, String> entries() {
+            Map<String, String> entries = new TreeMap<>();
+            scan(new byte[0], (key, value) -> {
+                entries.put(new String(key, UTF_8), new String(value, UTF_8));
+                return true;
+            });
+            return entries;
+        }
+    }
+}

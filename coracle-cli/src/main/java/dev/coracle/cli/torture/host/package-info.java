@@ -1,0 +1,5 @@
+/** What {@code torture --hosts} runs in each process: a host with a sharded map. */
+@NullMarked
+package dev.coracle.cli.torture.host;
+
+import org.jspecify.annotations.NullMarked;
