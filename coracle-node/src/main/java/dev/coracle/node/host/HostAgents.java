@@ -49,6 +49,11 @@ public final class HostAgents {
         return loops;
     }
 
+    /** Tells whether the calling thread is running event loops, and will flush afterwards. */
+    boolean isInRoundOfLoops() {
+        return loops.isBeforeAction();
+    }
+
     /** Returns the agent that runs every ready storage writer, around one sync. */
     public Agent storage() {
         return writes.agent();

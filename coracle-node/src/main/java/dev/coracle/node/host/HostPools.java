@@ -35,7 +35,7 @@ public final class HostPools implements AutoCloseable {
         /** State machines and listeners. All shards of a type may block at once, for example on one database. */
         APPLY(Math.min(8, Runtime.getRuntime().availableProcessors()), MAX_THREADS),
         /** Snapshots, reads of old entries, workers, and the stops of replicas. */
-        SLOW(4, MAX_THREADS),
+        SLOW(3, MAX_THREADS),
         /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
         RESERVED(2, 64),
         /** The callbacks of futures. */
@@ -100,7 +100,13 @@ public final class HostPools implements AutoCloseable {
     /** Starts the threads of the {@link HostAgents}, and the log's housekeeping. Called once. */
     public synchronized void start(LogStore log, Runnable flush) {
         Check.that(agents == null && !closed, "the pools were started or closed before");
-        HostAgents created = new HostAgents(log, flush, clock, onError);
+        GrowingPool appliers = pool(Kind.APPLY);
+        Runnable endOfRound = () -> {
+            appliers.dispatchReady();
+            flush.run();
+        };
+        HostAgents created = new HostAgents(log, endOfRound, clock, onError);
+        appliers.dispatchLaterIf(created::isInRoundOfLoops);
         loops = AgentRunner.start(threadName("loop"), created.loops(), clock, FOREVER_NANOS, onError);
         storage = AgentRunner.start(threadName("storage"), created.storage(), clock, FOREVER_NANOS, onError);
         housekeeping = pool(Kind.RESERVED).add(log.housekeeping(), HOUSEKEEPING_NANOS, onError);

@@ -30,7 +30,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     /** Guards the fields below, and is notified when an agent is removed. Never held while an agent or handler runs. */
     final Object lock = new Object();
 
-    /** Has room for all agents. An agent has at most one timer, and none while it is ready or running. */
+    /** Has room for all agents. An agent has at most one timer. Waking it leaves the timer, which usually stays right. */
     private final Timers timers = new Timers();
 
     /** The number of agents that have not been removed. */
@@ -78,7 +78,6 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         if (!handle.resting) {
             return false;
         }
-        timers.remove(handle);
         append(handle, now);
         return true;
     }
@@ -118,6 +117,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         handle.next = null;
         if (handle.finished || handle.withdrawn) {
             agents--;
+            timers.remove(handle);
             handle.removed = true;
             handle.signalled = true;
             if (handle.awaited) {
@@ -128,16 +128,22 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         } else {
             handle.resting = true;
             if (handle.restNanos < FOREVER_NANOS) {
-                handle.dueNanos = handle.turnEndNanos + handle.restNanos;
-                timers.add(handle);
+                timers.set(handle, handle.turnEndNanos + handle.restNanos);
+            } else {
+                timers.remove(handle);
             }
         }
     }
 
-    /** Queues the next agent whose time has come, and tells whether there was one. The caller holds the lock. */
+    /** Signals the next agent whose time has come, and tells whether there was one. The caller holds the lock. */
     final boolean maybeFireTimer(long now) {
         Handle handle = timers.earliest();
-        return handle != null && handle.dueNanos - now <= 0 && signal(handle, now);
+        if (handle == null || handle.dueNanos - now > 0) {
+            return false;
+        }
+        timers.remove(handle);
+        signal(handle, now);
+        return true;
     }
 
     /** Returns the time until the next timer, or {@link #FOREVER_NANOS}. The caller holds the lock. */

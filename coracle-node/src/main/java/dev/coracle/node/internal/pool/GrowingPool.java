@@ -68,6 +68,9 @@ public final class GrowingPool extends AgentPool {
     private long grewNanos;
     private boolean closed;
 
+    /** Tells whether the calling thread will call {@link #dispatchReady} soon. */
+    private BooleanSupplier dispatchesLater = () -> false;
+
     /** Whether the latest attempt to start a worker failed. Accessed only by the timekeeper. */
     private boolean startFailed;
 
@@ -106,8 +109,36 @@ public final class GrowingPool extends AgentPool {
         }
     }
 
+    /**
+     * Lets a thread make many agents ready before any worker is woken. Otherwise a worker would take the processor from that
+     * thread for each agent, and go back to sleep.
+     *
+     * @param condition true for a thread that is certain to call {@link #dispatchReady} soon
+     */
+    public void dispatchLaterIf(BooleanSupplier condition) {
+        synchronized (lock) {
+            dispatchesLater = condition;
+        }
+    }
+
+    /** Finds threads for all ready agents. */
+    public void dispatchReady() {
+        synchronized (lock) {
+            int coming = arriving;
+            for (Handle ready = first; ready != null && !idle.isEmpty(); ready = ready.next) {
+                if (coming-- <= 0) {
+                    wakeWorker();
+                }
+            }
+            watchQueue();
+        }
+    }
+
     @Override
     void dispatch() {
+        if (dispatchesLater.getAsBoolean()) {
+            return;
+        }
         if (idle.isEmpty()) {
             watchQueue();
         } else {

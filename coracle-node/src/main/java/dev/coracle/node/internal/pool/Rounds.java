@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.pool;
 
+import org.jspecify.annotations.Nullable;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.transport.Burst;
@@ -18,6 +19,9 @@ public final class Rounds extends AgentPool implements Agent {
 
     private static final long BUSY_NANOS = 10_000_000;
 
+    /** The least time from the start of a large round to that of the next, so that more agents share one action. */
+    static final long PACE_NANOS = 3_000_000;
+
     private final String name;
     private final boolean acceptsHelp;
     private final Runnable endOfRound;
@@ -28,13 +32,25 @@ public final class Rounds extends AgentPool implements Agent {
     /** Until then nobody helps. Long rounds would keep helpers from their own work, and many short ones cost a flush each. */
     private volatile long busyUntilNanos;
 
+    /**
+     * Whether no round may start before {@link #resumeNanos}. This agent's rest ends then, so nobody needs to wake it. Both
+     * are guarded by the lock.
+     */
+    private boolean pausing;
+
+    private long resumeNanos;
+
+    /** The thread that is giving the agents their turns, or null. A thread only checks whether the value is itself. */
+    private @Nullable Thread givesTurns;
+
     /** Lets the caller run a round, now or at the end of its {@link Burst}. Only wakes if that was never offered. */
     private volatile Runnable help = () -> wakeUp.run();
 
     /**
      * Creates rounds without agents.
      *
-     * @param acceptsHelp whether other threads may run a round; if so, neither agents nor action may block
+     * @param acceptsHelp whether other threads may run a round; if so, neither agents nor action may block. If not, a
+     *     large round is followed by a short pause.
      * @param onError called if {@code endOfRound} throws; the rounds go on
      */
     public Rounds(String name, Clock clock, boolean acceptsHelp, Runnable endOfRound, Consumer<Throwable> onError) {
@@ -67,15 +83,26 @@ public final class Rounds extends AgentPool implements Agent {
         help.run();
     }
 
+    /** Tells whether the calling thread is in a round, and has yet to run the action at its end. */
+    public boolean isBeforeAction() {
+        return Thread.currentThread().equals(givesTurns);
+    }
+
     @Override
     void dispatch() {
-        wakeUp.run();
+        if (!pausing) {
+            wakeUp.run();
+        }
     }
 
     @Override
     public int doWork(long nowNanos) {
         Handle round;
         synchronized (lock) {
+            pausing &= resumeNanos - nowNanos > 0;
+            if (pausing) {
+                return 0;
+            }
             while (maybeFireTimer(nowNanos)) {}
             round = first;
             int count = 0;
@@ -84,14 +111,18 @@ public final class Rounds extends AgentPool implements Agent {
             }
             if (count > BUSY_AGENTS) {
                 busyUntilNanos = nowNanos + BUSY_NANOS;
+                pausing = !acceptsHelp;
+                resumeNanos = nowNanos + PACE_NANOS;
             }
         }
         if (round == null) {
             return 0;
         }
+        givesTurns = Thread.currentThread();
         for (Handle handle = round; handle != null; handle = handle.next) {
             handle.turn(CALLS_PER_TURN);
         }
+        givesTurns = null;
         try {
             endOfRound.run();
         } catch (Throwable cause) {
@@ -110,7 +141,7 @@ public final class Rounds extends AgentPool implements Agent {
     @Override
     public long restNanos(long nowNanos) {
         synchronized (lock) {
-            long nanos = untilTimer(nowNanos);
+            long nanos = pausing ? Math.max(0, resumeNanos - nowNanos) : untilTimer(nowNanos);
             return nanos >= FOREVER_NANOS ? Long.MAX_VALUE : nanos;
         }
     }

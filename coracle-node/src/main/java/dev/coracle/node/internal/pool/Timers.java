@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agents that rest until a certain time, earliest first. Unlike a {@code PriorityQueue}, it removes any element in
+ * The agents that need a turn at a certain time, earliest first. Unlike a {@code PriorityQueue}, it removes any element in
  * logarithmic time. Only {@link #reserve} allocates. Not thread-safe.
  */
 final class Timers {
@@ -24,10 +24,16 @@ final class Timers {
         return heap.isEmpty() ? null : heap.get(0);
     }
 
-    /** Adds an agent that has no timer yet. */
-    void add(Handle handle) {
-        heap.add(handle);
-        sift(handle, heap.size() - 1);
+    /** Gives the agent a timer, or changes the one that it has. */
+    void set(Handle handle, long dueNanos) {
+        if (handle.timerIndex == NONE) {
+            handle.dueNanos = dueNanos;
+            heap.add(handle);
+            sift(handle, heap.size() - 1);
+        } else if (handle.dueNanos != dueNanos) {
+            handle.dueNanos = dueNanos;
+            sift(handle, handle.timerIndex);
+        }
     }
 
     /** Removes the agent's timer, if it has one. */

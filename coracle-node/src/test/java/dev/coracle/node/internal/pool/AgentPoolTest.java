@@ -442,6 +442,44 @@ class AgentPoolTest {
         assertThat(probe.calls).hasValue(2);
     }
 
+    @Test
+    void aLargeRoundWithoutHelpersIsFollowedByAPause() {
+        Rounds rounds = new Rounds("rounds", clock, false, () -> {}, errors::add);
+        pool = rounds;
+        for (int i = 0; i < 9; i++) {
+            new Probe().add();
+        }
+        rounds.doWork(0);
+        rounds.onWork(() -> events.add("woken"));
+        Probe probe = probes.get(0);
+        probe.wake.run();
+        rounds.doWork(MILLI);
+        assertThat(probe.calls).hasValue(1);
+        assertThat(events).isEmpty();
+        assertThat(rounds.restNanos(MILLI)).isEqualTo(Rounds.PACE_NANOS - MILLI);
+
+        rounds.doWork(Rounds.PACE_NANOS);
+        probe.wake.run();
+        assertThat(events).containsExactly("woken");
+        rounds.doWork(Rounds.PACE_NANOS);
+        assertThat(probe.calls).hasValue(3);
+    }
+
+    @Test
+    void agentsThatARoundWakesGetAThreadAtItsEnd() {
+        startGrowing(1, 1);
+        GrowingPool growing = (GrowingPool) pool;
+        Probe woken = new Probe().addAndRest();
+        Rounds rounds = manualRounds(growing::dispatchReady);
+        growing.dispatchLaterIf(rounds::isBeforeAction);
+        new Probe().does(woken.wake).add();
+        rounds.doWork(0);
+        woken.awaitCalls(2);
+
+        woken.wake.run();
+        woken.awaitCalls(3);
+    }
+
     /** Moves the clock until the condition holds. */
     private void passTimeUntil(BooleanSupplier condition) {
         await(() -> time.addAndGet(GrowingPool.LOOK_NANOS) > 0 && condition.getAsBoolean());
