@@ -29,6 +29,7 @@ public final class RaftHostBuilder {
             new Settings<>(CatalogueCommand.CODEC, Catalogue.RESULTS);
     private final RaftBuilder<?, ?, ?> root = new RaftBuilder<>(settings);
     private Declarations declarations = Declarations.NONE;
+    private boolean hasHeartbeatTicks;
 
     RaftHostBuilder() {
         settings.kind = Kinds.HOST;
@@ -156,9 +157,13 @@ public final class RaftHostBuilder {
         return this;
     }
 
-    /** How many ticks lie between two heartbeats. See {@link RaftBuilder#heartbeatTicks}. */
+    /**
+     * How many ticks lie between two heartbeats. Heartbeats are most of an idle host's work, so the default is 2, or 1 if {@link
+     * #electionTicks} is less than 10. See {@link RaftBuilder#heartbeatTicks}.
+     */
     public RaftHostBuilder heartbeatTicks(int value) {
         root.heartbeatTicks(value);
+        hasHeartbeatTicks = true;
         return this;
     }
 
@@ -257,6 +262,9 @@ public final class RaftHostBuilder {
     public RaftHost start(World world) throws StartException, StorageException {
         Settings<CatalogueCommand, String, Catalogue> checked = settings.copy();
         checked.setMachine(new Catalogue());
+        if (!hasHeartbeatTicks && checked.electionTicks >= 10) {
+            checked.heartbeatTicks = 2;
+        }
         check(checked);
         RunningHost host = RunningHost.start(
                 checked,

@@ -43,7 +43,7 @@ import org.springframework.util.unit.DataSize;
  * @param requestTimeout How long a request may take that names no time of its own. Default 5s.
  * @param tickInterval Unit of elections and heartbeats, the same on all members. Default 100ms.
  * @param electionTicks How many ticks a follower waits for its leader. Default 10.
- * @param heartbeatTicks How many ticks lie between two heartbeats. Default 1.
+ * @param heartbeatTicks How many ticks lie between two heartbeats. Default 1, and 2 on a host.
  * @param snapshotEntries After how many entries a snapshot is taken. Default 50000.
  * @param snapshotBytes After how many bytes of entries a snapshot is taken. Default 64MB.
  * @param snapshotInterval How long after a snapshot the next one is taken, if anything was applied since. Default 0s, for no

@@ -110,7 +110,7 @@ public final class GrpcTransport implements Transport {
         identity = new LocalIdentity(config);
         admission = new PeerAdmission(config);
         streams = new InboundStreams(admission);
-        threads = new NetworkThreads(config.ioThreads);
+        threads = config.host ? NetworkThreads.ofHost(config.ioThreads) : new NetworkThreads(config.ioThreads);
         threads.onError(config.listener::failed);
         dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
         outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots);

@@ -16,20 +16,23 @@ import org.jspecify.annotations.Nullable;
 public final class NetworkThreads {
     private static final int CALL_THREADS = 4;
 
+    /** A host runs no application code on these threads, and needs fewer. */
+    private static final int HOST_CALL_THREADS = 2;
+
     private static final int CONTROL_THREADS = 2;
 
     public final EventLoopGroup eventLoops;
 
     /** Runs the handlers of incoming requests, which the application can block. */
-    public final ThreadPoolExecutor handlers = DaemonThreads.pool("coracle-call", CALL_THREADS);
+    public final ThreadPoolExecutor handlers;
 
     /** Delivers replies to their callers, whose codecs can block. */
-    public final ThreadPoolExecutor replies = DaemonThreads.pool("coracle-call-answer", CALL_THREADS);
+    public final ThreadPoolExecutor replies;
 
     /** Sends frames and fails calls, including timeouts. Never runs a handler, a caller's codec or a DNS look-up. */
     public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
 
-    private final List<ThreadPoolExecutor> pools = List.of(handlers, replies, control);
+    private final List<ThreadPoolExecutor> pools;
 
     /** Fires the deadlines of requests. Its thread starts with the first task. */
     public final Scheduler timer = new Scheduler("coracle-call-timer");
@@ -41,17 +44,25 @@ public final class NetworkThreads {
 
     /** The threads of a node. */
     public NetworkThreads(int ioThreads) {
-        this(ioThreads, true);
+        this(ioThreads, true, CALL_THREADS);
     }
 
-    private NetworkThreads(int ioThreads, boolean serving) {
+    private NetworkThreads(int ioThreads, boolean serving, int callThreads) {
         Libraries.prepare(serving);
+        handlers = DaemonThreads.pool("coracle-call", callThreads);
+        replies = DaemonThreads.pool("coracle-call-answer", callThreads);
+        pools = List.of(handlers, replies, control);
         eventLoops = newEventLoops("coracle-net", ioThreads);
     }
 
     /** The threads of a client that opens no port. */
     public static NetworkThreads ofClient() {
-        return new NetworkThreads(1, false);
+        return new NetworkThreads(1, false, CALL_THREADS);
+    }
+
+    /** The threads of a host with many groups. */
+    public static NetworkThreads ofHost(int ioThreads) {
+        return new NetworkThreads(ioThreads, true, HOST_CALL_THREADS);
     }
 
     /**
