@@ -22,6 +22,7 @@ final class GroupsRace {
     private static final int BLOCKED_GROUPS = 8;
     private static final Load STEADY = Load.random(1_000);
     private static final Duration SETTLING_TIME = Duration.ofSeconds(10);
+    private static final int MAX_SETTLING_TIMES = 18;
 
     private final Trials trials;
     private final Duration warmUp;
@@ -101,7 +102,9 @@ final class GroupsRace {
                 new Meter(commandsTo(shards(client))).measure(STEADY, warmUp.toMillis());
             }
             table.add(List.of("Java threads of a host"), List.of(String.valueOf(hosts.most(Verb.THREADS))));
-            table.add(List.of("its file descriptors"), List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
+            table.add(
+                    List.of("its file descriptors, without the JVM's and the jars"),
+                    List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
             table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
             table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
 
@@ -130,8 +133,19 @@ final class GroupsRace {
         }
     }
 
-    private Spread idlePercent(Hosts hosts) throws InterruptedException {
-        Thread.sleep(SETTLING_TIME.toMillis());
+    /** Waits until the JVMs have all but stopped compiling, which can take more of the processor than the hosts do. */
+    private static void awaitCompilers(Hosts hosts) throws InterruptedException, TrialException {
+        for (int i = 0; i < MAX_SETTLING_TIMES; i++) {
+            long millis = hosts.sum(Verb.COMPILING);
+            Thread.sleep(SETTLING_TIME.toMillis());
+            if (hosts.sum(Verb.COMPILING) - millis < SETTLING_TIME.toMillis() / 50) {
+                return;
+            }
+        }
+    }
+
+    private Spread idlePercent(Hosts hosts) throws InterruptedException, TrialException {
+        awaitCompilers(hosts);
         double[] percents = new double[turns];
         for (int i = 0; i < turns; i++) {
             long usedNanos = hosts.processorNanos();

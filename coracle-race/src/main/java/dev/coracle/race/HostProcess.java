@@ -9,6 +9,7 @@ import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import java.lang.management.ManagementFactory;
+import java.net.URL;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -31,8 +32,10 @@ final class HostProcess implements StorageObserver {
         TERMS,
         /** Gives the number of Java threads. */
         THREADS,
-        /** Gives the number of open file descriptors. */
+        /** Gives the number of file descriptors that the hosts have open. */
         DESCRIPTORS,
+        /** Gives the milliseconds that the JVM has spent compiling. */
+        COMPILING,
         /** Gives the bytes on the heap after a collection. */
         HEAP
     }
@@ -44,7 +47,18 @@ final class HostProcess implements StorageObserver {
 
     private final LongAdder syncs = new LongAdder();
 
-    private HostProcess() {}
+    /** The descriptors of the JVM itself, and of the jars of all contestants. */
+    private final long otherDescriptors;
+
+    private HostProcess() {
+        // The search for a missing resource opens every jar.
+        URL unused = ClassLoader.getSystemResource("missing");
+        otherDescriptors = openDescriptors();
+    }
+
+    private static long openDescriptors() {
+        return ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
+    }
 
     /**
      * Starts the hosts and carries out orders.
@@ -98,8 +112,8 @@ final class HostProcess implements StorageObserver {
             case SYNCS -> syncs.sum();
             case TERMS -> groups().stream().mapToLong(GroupStatus::term).sum();
             case THREADS -> ManagementFactory.getThreadMXBean().getThreadCount();
-            case DESCRIPTORS ->
-                ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
+            case DESCRIPTORS -> openDescriptors() - otherDescriptors;
+            case COMPILING -> ManagementFactory.getCompilationMXBean().getTotalCompilationTime();
             case HEAP -> Service.usedHeapBytes();
         };
     }

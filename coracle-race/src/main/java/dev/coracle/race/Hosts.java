@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 
 /** The processes of one cluster of hosts, which the race asks, kills and starts again. */
 final class Hosts implements AutoCloseable {
@@ -62,11 +63,19 @@ final class Hosts implements AutoCloseable {
 
     /** The greatest of the processes' answers. */
     long most(HostProcess.Verb figure) throws InterruptedException, TrialException {
-        long most = 0;
+        return askAll(figure).getMax();
+    }
+
+    long sum(HostProcess.Verb figure) throws InterruptedException, TrialException {
+        return askAll(figure).getSum();
+    }
+
+    private LongSummaryStatistics askAll(HostProcess.Verb figure) throws InterruptedException, TrialException {
+        LongSummaryStatistics answers = new LongSummaryStatistics();
         for (TrialProcess process : processes) {
-            most = Math.max(most, Long.parseLong(ask(process, figure.name(), Duration.ZERO)));
+            answers.accept(Long.parseLong(ask(process, figure.name(), Duration.ZERO)));
         }
-        return most;
+        return answers;
     }
 
     /** Sends an order whose work takes {@code time}, and waits for its answer. */

@@ -1,10 +1,10 @@
 package dev.coracle.node.internal.pool;
 
-import org.jspecify.annotations.Nullable;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.transport.Burst;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An agent that runs other agents in rounds. A round gives a turn to every agent that was ready at its start, and then
