@@ -5,7 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.command.LostQueries;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.Route;
@@ -43,7 +43,7 @@ public final class ClientRoute extends Route {
     private final Caller caller;
     private final World.Worker worker;
     private final Executor callbacks;
-    private final boolean repeatsLostQueries;
+    private final LostQueries lostQueries;
     private final AtomicBoolean searchRequested = new AtomicBoolean();
 
     /** The current target, and earlier ones that may have pending calls. */
@@ -51,9 +51,6 @@ public final class ClientRoute extends Route {
 
     /** The id of the cluster that may have applied an attempt. No other cluster knows its outcome. */
     private final Map<Attempt<?>, Long> unknownOutcomes = Collections.synchronizedMap(new WeakHashMap<>());
-
-    /** The first leader that a query was sent to without any reply. */
-    private final Map<Attempt<?>, Long> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
 
     private volatile boolean closed;
     private volatile @Nullable ClientTarget target;
@@ -94,7 +91,7 @@ public final class ClientRoute extends Route {
         this.caller = caller;
         this.worker = worker;
         this.callbacks = callbacks;
-        this.repeatsLostQueries = repeatsLostQueries;
+        this.lostQueries = new LostQueries(repeatsLostQueries);
         this.lastSearchNanos = clock.nanoTime() - SEARCH_INTERVAL_NANOS;
     }
 
@@ -204,23 +201,7 @@ public final class ClientRoute extends Route {
 
     /** Ends a try that a leader has left without a reply. */
     void onLost(Attempt<?> attempt, long leader, Failure failure) {
-        String reason = attempt.task() instanceof QueryTask<?> ? recordLoss(attempt, leader) : null;
-        if (reason != null) {
-            attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
-        } else {
-            attempt.failed(failure);
-        }
-    }
-
-    /** Records that a leader has left a query without a reply. Returns why it is not repeated, or null if it may be. */
-    private @Nullable String recordLoss(Attempt<?> query, long leader) {
-        if (!repeatsLostQueries) {
-            return "the leader has failed while it had the query, and repeatLostQueries is off";
-        }
-        Long first = lostAt.putIfAbsent(query, leader);
-        return first == null || first == leader
-                ? null
-                : "two leaders have failed while they had the query, which may be the cause";
+        lostQueries.onLost(attempt, leader, failure);
     }
 
     boolean hasOtherLeaderThan(ClientTarget old) {

@@ -2,8 +2,6 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.Attempt;
@@ -180,7 +178,7 @@ final class ClientTarget {
         if (isSlowQuery(call)) {
             slowQuery = 0;
         }
-        Failure failure = failureIn(reply);
+        Failure failure = TaskCodec.failureIn(reply);
         if (failure != null) {
             recordFailure(call.attempt, failure);
         }
@@ -198,15 +196,6 @@ final class ClientTarget {
             onLost(call, failure);
         } else {
             call.attempt.failed(failure);
-        }
-    }
-
-    static @Nullable Failure failureIn(byte[] reply) {
-        try {
-            return TaskCodec.isSuccess(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
-        } catch (MalformedException e) {
-            // The attempt reads the same bytes, and reports it.
-            return null;
         }
     }
 

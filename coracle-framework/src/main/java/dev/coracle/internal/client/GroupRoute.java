@@ -149,7 +149,9 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         if (target == null) {
             awaitLookup(attempt, "none of its hosts can be reached: " + noLeaderReason);
         } else if (!root.maybeFailForRestore(attempt, known.rootId)) {
-            new Call(attempt, known, target, leftNanos).send(hosts.mayRelay(replicas));
+            // Only the replica that has a query knows whether it hangs there. A relay would hide that replica.
+            boolean direct = attempt.task() instanceof QueryTask<?> && (leader != null || hosts.leader() == 0);
+            new Call(attempt, known, target, leftNanos, !direct && hosts.mayRelay(replicas)).send();
         }
     }
 
@@ -251,6 +253,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         private final Place known;
         private final HostTarget target;
         private final long tryNanos;
+        private final boolean relayed;
 
         /** The leader's host as it was known when the request was sent, or 0. */
         private final long believedLeader = hosts.leader();
@@ -264,14 +267,15 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         /** The ticks that have found the call pending. Confined to the worker. */
         private int ticks;
 
-        Call(Attempt<?> attempt, Place known, HostTarget target, long tryNanos) {
+        Call(Attempt<?> attempt, Place known, HostTarget target, long tryNanos, boolean relayed) {
             this.attempt = attempt;
             this.known = known;
             this.target = target;
             this.tryNanos = tryNanos;
+            this.relayed = relayed;
         }
 
-        void send(boolean relayed) {
+        void send() {
             if (!calls.tryTake(CALL_UNITS)) {
                 attempt.failed(Replies.failure(
                         Failure.Kind.OVERLOADED,
@@ -316,17 +320,17 @@ final class GroupRoute extends Route implements GroupLocator.Client {
             if (!maybeEnd()) {
                 return;
             }
-            TaskCodec.Relayed relayed = TaskCodec.Relayed.decode(bytes);
-            byte[] reply = relayed == null ? bytes : relayed.reply();
-            long leader = relayed == null ? target.id : ReplicaRow.hostOf(relayed.leader());
-            Failure failure = ClientTarget.failureIn(reply);
+            TaskCodec.Relayed wrapper = TaskCodec.Relayed.decode(bytes);
+            byte[] reply = wrapper == null ? bytes : wrapper.reply();
+            long leader = wrapper == null ? target.id : ReplicaRow.hostOf(wrapper.leader());
+            Failure failure = TaskCodec.failureIn(reply);
             if (failure == null) {
                 hosts.onLeader(leader);
                 replies.add(new Decoding(attempt, reply, leader));
                 return;
             }
             learnFrom(failure);
-            if (relayed != null && failure.kind() == Failure.Kind.UNKNOWN) {
+            if (wrapper != null && failure.kind() == Failure.Kind.UNKNOWN) {
                 // The relay has lost its own call to the leader.
                 root.onLost(attempt, leader, failure);
             } else {
@@ -366,7 +370,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
         /**
          * Retries an idempotent request if its host is silent or the group has another leader. Retrying one that is merely slow
          * would add to the load. A query may be what keeps a state machine busy, so it waits for its replica's own refusal,
-         * unless that replica names another query.
+         * unless that replica no longer leads and does not run it.
          */
         @Override
         void check(long silentNanos) {
@@ -383,12 +387,17 @@ final class GroupRoute extends Route implements GroupLocator.Client {
                 abandon(Failure.Kind.TIMED_OUT, text, failure -> root.onLost(attempt, target.id, failure));
             } else if (task.isIdempotent() && replaced && !task.isReadOnly()) {
                 abandon(Failure.Kind.TIMED_OUT, text, attempt::failed);
-            } else if (replaced && target.id == believedLeader && task instanceof QueryTask<?> query) {
-                retryIfBehindAnother(MemberList.fingerprint(query.query()), text);
+            } else if (task instanceof QueryTask<?> query && leader != null) {
+                if (relayed && leader.id != believedLeader) {
+                    // A relay that answers says nothing about the leader behind it.
+                    abandon(Failure.Kind.TIMED_OUT, text, failure -> root.onLost(attempt, believedLeader, failure));
+                } else if (!relayed && !leader.equals(target)) {
+                    retryUnlessRunning(query, text);
+                }
             }
         }
 
-        private void retryIfBehindAnother(long fingerprint, String text) {
+        private void retryUnlessRunning(QueryTask<?> query, String text) {
             CompletableFuture<MemberList> answer = asked.get(target);
             if (answer == null) {
                 answer = Calls.members(caller, known.location.row().clusterId(), target.address, ASK_TIMEOUT);
@@ -396,8 +405,7 @@ final class GroupRoute extends Route implements GroupLocator.Client {
                 asked.put(target, answer);
             }
             var unused = answer.thenAccept(list -> {
-                boolean leads = ReplicaRow.hostOf(list.leader()) == target.id;
-                if (!leads && list.slowQuery() != 0 && list.slowQuery() != fingerprint) {
+                if (ReplicaRow.hostOf(list.leader()) != target.id && !query.isSlowAt(list)) {
                     schedule(() -> abandon(Failure.Kind.TIMED_OUT, text, attempt::failed), 0);
                 }
             });

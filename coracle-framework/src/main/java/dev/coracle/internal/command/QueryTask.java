@@ -9,6 +9,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.Objects;
@@ -29,6 +30,11 @@ public record QueryTask<R extends @Nullable Object>(
                 Failure.Kind.COMMAND_REFUSED,
                 "the query " + harm + ", so it is not repeated at another member. Make it quick, or answer it on"
                         + " another thread with queryAsync");
+    }
+
+    /** Whether a member says that this query keeps its state machine busy. */
+    public boolean isSlowAt(MemberList member) {
+        return member.slowQuery() == MemberList.fingerprint(query);
     }
 
     @Override

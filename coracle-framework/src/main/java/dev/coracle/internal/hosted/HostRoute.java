@@ -4,6 +4,8 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.NodeSlot;
@@ -24,8 +26,8 @@ import dev.coracle.internal.settings.Timing;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,7 @@ final class HostRoute extends Route implements RequestOrigin {
     private final Caller caller;
     private final RequestTimer timer;
     private final Timing timing;
+    private final HostQueries queries;
     private final AtomicInteger turns = new AtomicInteger();
 
     HostRoute(
@@ -47,6 +50,7 @@ final class HostRoute extends Route implements RequestOrigin {
         this.caller = caller;
         this.timer = timer;
         this.timing = timing;
+        queries = new HostQueries(this, slot.threads().threads().dependents(), timing.electionNanos());
     }
 
     @Override
@@ -83,50 +87,73 @@ final class HostRoute extends Route implements RequestOrigin {
     @Override
     public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
         GroupEngine<?, ?, ?> local = slot.running();
-        int kind = attempt.task().kind();
-        if (local == null) {
+        if (attempt.task() instanceof QueryTask<?> query) {
+            sendQuery(attempt, query, local, leftNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos());
+        } else if (local == null) {
             sendElsewhere(attempt, leftNanos);
-        } else if (kind == CallKind.QUERY || kind == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // A client's task of these kinds cannot be performed as it is, and a service must check each command.
+        } else if (attempt.task().kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
+            // A client's task of this kind cannot be performed as it is, and a service must check each command.
             callLocally(new ReplicaCalls(local.calls(), slot.threads().queue()), attempt, leftNanos);
         } else {
             local.route().send(attempt, leftNanos);
         }
     }
 
-    /**
-     * A query gets all the time that is left: a leader at which a shorter try ran out would report an overload, which ends the
-     * request. Only this side ends the try, and not for a query that the machine may hold back.
-     */
-    private static long taskNanos(Attempt<?> attempt, long tryNanos) {
-        return attempt.task().isReadOnly() ? tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos() : tryNanos;
+    /** A query gets all the time that is left: a leader at which a shorter try ran out would report an overload, which is final. */
+    private void sendQuery(
+            Attempt<?> attempt, QueryTask<?> query, @Nullable GroupEngine<?, ?, ?> local, long leftNanos) {
+        long leader = local == null
+                ? queries.namedLeader()
+                : ReplicaRow.hostOf(local.node().leader());
+        HostQueries.Target target;
+        if (local != null && (leader == RawNode.NONE || leader == host.id())) {
+            ApplicationQueue queue = slot.threads().queue();
+            Caller here = new LocalCaller(new ReplicaCalls(local.calls(), queue));
+            target = new HostQueries.Target(host.id(), "", 0, new ReplicaCaller(here, queue));
+        } else {
+            target = otherReplica(leader);
+        }
+        if (target == null) {
+            attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
+        } else {
+            queries.send(attempt, query, target, leftNanos);
+        }
     }
 
-    private void callLocally(ReplicaCalls calls, Attempt<?> attempt, long tryNanos) {
+    /** The replica on the host {@code preferred}, or else those on the other hosts in turn. Null if none has an address. */
+    private HostQueries.@Nullable Target otherReplica(long preferred) {
+        GroupRow row = slot.row();
+        if (row == null) {
+            return null;
+        }
+        List<HostQueries.Target> others = new ArrayList<>();
+        for (ReplicaRow replica : row.replicas()) {
+            String address = replica.host() == host.id() ? null : contacts.addressOf(replica.host());
+            if (address != null) {
+                HostQueries.Target other = new HostQueries.Target(replica.host(), address, row.clusterId(), caller);
+                if (replica.host() == preferred) {
+                    return other;
+                }
+                others.add(other);
+            }
+        }
+        return others.isEmpty() ? null : others.get(Math.floorMod(turns.getAndIncrement(), others.size()));
+    }
+
+    private void callLocally(ReplicaCalls calls, Attempt<?> attempt, long leftNanos) {
         LeaderTask<?> task = attempt.task();
-        long leftNanos = taskNanos(attempt, tryNanos);
-        LocalCall call = new LocalCall(attempt, task.mayWait() ? attempt.deadlineNanos() : attempt.tryDeadlineNanos());
+        LocalCall call = new LocalCall(attempt, attempt.tryDeadlineNanos());
         overruns().enter(call);
         calls.handle(
                 RawNode.NONE, task.kind(), TaskCodec.request(task, true, Attempt.forwardedTimeout(leftNanos)), call);
     }
 
-    private void sendElsewhere(Attempt<?> attempt, long tryNanos) {
-        GroupRow row = slot.row();
-        List<String> addresses = row == null
-                ? List.of()
-                : row.replicas().stream()
-                        .filter(replica -> replica.host() != host.id())
-                        .map(replica -> contacts.addressOf(replica.host()))
-                        .filter(Objects::nonNull)
-                        .toList();
-        if (row == null || addresses.isEmpty()) {
+    private void sendElsewhere(Attempt<?> attempt, long leftNanos) {
+        HostQueries.Target other = otherReplica(RawNode.NONE);
+        if (other == null) {
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
             return;
         }
-        String address = addresses.get(Math.floorMod(turns.getAndIncrement(), addresses.size()));
-        long leftNanos = taskNanos(attempt, tryNanos);
-        long waitNanos = attempt.task().mayWait() ? leftNanos : tryNanos;
         new RemoteReply(slot.threads().threads().dependents()) {
             @Override
             protected void onReply(byte[] reply) {
@@ -138,7 +165,7 @@ final class HostRoute extends Route implements RequestOrigin {
                 Failure failure = Calls.leaderFailure(error, RawNode.NONE);
                 attempt.failed(new Failure(failure.kind(), RawNode.NONE, slot.whyNotRunning() + "; " + failure.text()));
             }
-        }.expect(TaskCalls.sendRelayed(caller, row.clusterId(), address, attempt.task(), leftNanos, waitNanos));
+        }.expect(TaskCalls.send(caller, other.clusterId(), other.address(), attempt.task(), true, leftNanos));
     }
 
     @Override

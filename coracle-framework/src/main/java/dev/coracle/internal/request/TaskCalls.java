@@ -28,13 +28,6 @@ public final class TaskCalls {
         return send(caller, clusterId, address, task, request, leftNanos);
     }
 
-    /** Sends a task that a follower relays, and gives the leader {@code taskNanos} however long the sender waits. */
-    public static CompletableFuture<byte[]> sendRelayed(
-            Caller caller, long clusterId, String address, LeaderTask<?> task, long taskNanos, long waitNanos) {
-        byte[] request = TaskCodec.request(task, true, Attempt.forwardedTimeout(taskNanos));
-        return send(caller, clusterId, address, task, request, waitNanos);
-    }
-
     private static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, LeaderTask<?> task, byte[] request, long leftNanos) {
         Duration timeout = Duration.ofNanos(leftNanos);

@@ -192,6 +192,15 @@ public final class TaskCodec {
         return reply.length > 1 && reply[0] == 0 && Byte.toUnsignedInt(reply[1]) == NULL_RESULT;
     }
 
+    /** Returns the failure in a reply. Null for a success, and for a malformed reply, which its attempt reports. */
+    public static @Nullable Failure failureIn(byte[] reply) {
+        try {
+            return isSuccess(reply) ? null : readFailure(new ByteReader(reply));
+        } catch (MalformedException e) {
+            return null;
+        }
+    }
+
     /** Reads a failure. Returns null for a successful reply, leaving the reader at the result. */
     public static @Nullable Failure readFailure(ByteReader in) throws MalformedException {
         if (in.bool("done")) {
