@@ -184,6 +184,11 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
         return latest(host).failure;
     }
 
+    /** Records that the cause of a host's failed start has been removed. */
+    public void forgetStartFailure(int host) {
+        latest(host).failure = null;
+    }
+
     /**
      * Returns why the most recently started member on a host has stopped. Returns null if that member is still running,
      * or if its process was killed before the member could report a reason.

@@ -25,9 +25,11 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -55,6 +57,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     private final List<HostedGroup<?, ?>> groups = new ArrayList<>();
     private final Map<String, HostedGroup<?, ?>> byName = new HashMap<>();
     private final Map<Integer, RaftHostProcess> running = new HashMap<>();
+    private final Set<Long> startedIds = new HashSet<>();
     private CatalogueChecker catalogueChecker;
 
     /** Creates a cluster in which no host runs yet. {@code settings} adjusts each host's builder before each start. */
@@ -134,13 +137,14 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     public void startRestored(int host) {
         catalogueChecker = new CatalogueChecker(processes::violated);
         forgetMembers();
+        startedIds.clear();
         groups.forEach(RaftGroup::forgetMembers);
         start(host, RaftHostBuilder::bootstrap);
     }
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
         Host machine = processes.host(number);
-        RaftHostProcess process = new RaftHostProcess(boot(number));
+        RaftHostProcess process = new RaftHostProcess(boot(number), startedIds);
         running.put(number, process);
         process.process().atEnd(() -> running.remove(number));
         process.process().observe(0, traffic());

@@ -114,6 +114,15 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return process == null ? null : process.node(name);
     }
 
+    /** A start waits for a replica that hangs, and on a new host until each replica votes, which needs that group's majority. */
+    @Override
+    public boolean waitsForOtherGroups(int host) {
+        RaftHostProcess process = running.apply(host);
+        return process != null
+                && process.host() == null
+                && (process.isNew() || processes.host(host).hasStalledGroup());
+    }
+
     @Override
     public Path directory(int host) {
         World.Replica replica = replicas.get(host);

@@ -369,6 +369,11 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return text.toString();
     }
 
+    /** Tells whether the start of a host may still wait for its other groups. Until it returns, nobody can write there. */
+    public boolean waitsForOtherGroups(int host) {
+        return false;
+    }
+
     /** Checks a member's invariants. Called each time that the member's process has run a task. */
     @SuppressWarnings("ReferenceEquality") // A node publishes a new view only when something has changed.
     void afterTurn(int host, SimProcess process) {

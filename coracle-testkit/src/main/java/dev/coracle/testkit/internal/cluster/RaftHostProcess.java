@@ -8,18 +8,24 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One process that runs a {@link RaftHost}, and the groups that it declares. */
 public final class RaftHostProcess {
     private final SimProcess process;
+
+    /** The ids of all hosts of the cluster whose start has ever returned. */
+    private final Set<Long> startedIds;
+
     private final Map<String, GroupType<?, ?, ?>> types = new HashMap<>();
     private final Map<String, RaftNode> nodes = new HashMap<>();
     private @Nullable RaftNode root;
     private @Nullable RaftHost host;
 
-    RaftHostProcess(SimProcess process) {
+    RaftHostProcess(SimProcess process, Set<Long> startedIds) {
         this.process = process;
+        this.startedIds = startedIds;
     }
 
     public SimProcess process() {
@@ -33,6 +39,12 @@ public final class RaftHostProcess {
 
     void setHost(RaftHost started) {
         host = started;
+        startedIds.add(started.id());
+    }
+
+    /** Tells whether no start of a host with this id has returned yet. */
+    boolean isNew() {
+        return root == null || !startedIds.contains(root.id());
     }
 
     /** Records a node that begins to run. The first is that of the root group. */

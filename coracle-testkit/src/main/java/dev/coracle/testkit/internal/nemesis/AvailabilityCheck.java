@@ -177,9 +177,7 @@ public final class AvailabilityCheck {
                 RaftNode node = cluster.node(host);
                 if (node != null && !node.hasStopped()) {
                     healMajority(node.view().configuration());
-                    // The start of a host waits a while for a replica that hangs. Until it returns, nobody can write
-                    // there.
-                    if (processes.host(host).hasStalledGroup() && cluster.member(host) == null) {
+                    if (cluster.waitsForOtherGroups(host)) {
                         waited = 0;
                     }
                     continue;

@@ -157,8 +157,13 @@ abstract class FinalScenarios {
         operator.start(host);
         requireRefused(host);
 
-        processes.host(host).replaceDisk(original);
+        putBack(host, original);
         recover();
+    }
+
+    /** Gives a host its own disk again, after it has refused a copy. */
+    void putBack(int host, SimDisk original) {
+        processes.host(host).replaceDisk(original);
     }
 
     private void startClone(int host, SimDisk copy) {

@@ -92,7 +92,8 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
     void harm(HostGateways gateways, Operator operator, List<GroupLoad<C, R, S>> all, SplittableRandom random) {
         List<AvailabilityCheck.Writer> writers =
                 all.stream().map(load -> load.target().writer()).toList();
-        new HarmfulRequest<>(group, gateways.harmfulSenders(group), operator, application, writers, random).run();
+        new HarmfulRequest<>(group, gateways.harmfulSenders(group, random), operator, application, writers, random)
+                .run();
     }
 
     StateMachine<Numbered<C>, Numbered<R>> newMachine(Host host) {

@@ -56,6 +56,11 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     interface Senders<C, R extends @Nullable Object> {
         RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries);
 
+        /** Returns a client for a query that ends no process. It may be one that runs beside a member. */
+        default RaftClient<Numbered<C>, Numbered<R>> anyClient() {
+            return openClient(true);
+        }
+
         /** Asks for a backup or a verification, waits for at most {@link #TIMEOUT}, and then closes its client. */
         void pin(boolean backup);
     }
@@ -147,7 +152,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
 
     private void query(int leader) {
         processes.note("a query hangs wherever it runs");
-        RaftClient<Numbered<C>, Numbered<R>> client = senders.openClient(true);
+        RaftClient<Numbered<C>, Numbered<R>> client = senders.anyClient();
         CompletableFuture<?> harmful =
                 client.query(application.emptyQuery(host -> hang(Objects.requireNonNull(host.process()))), TIMEOUT);
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);

@@ -54,7 +54,8 @@ final class HostGateways {
     }
 
     /** Returns the clients that send harmful requests to a group. A {@link HostClient} cannot verify, so a replica does. */
-    <C, R extends @Nullable Object> HarmfulRequest.Senders<C, R> harmfulSenders(HostedGroup<?, ?> group) {
+    <C, R extends @Nullable Object> HarmfulRequest.Senders<C, R> harmfulSenders(
+            HostedGroup<?, ?> group, SplittableRandom random) {
         Processes processes = cluster.processes();
         return new HarmfulRequest.Senders<>() {
             @Override
@@ -66,6 +67,18 @@ final class HostGateways {
                 // Closing the client of a group leaves the HostClient running, and it would call the hosts for ever.
                 processes.after(HarmfulRequest.TIMEOUT.multipliedBy(4), client::close);
                 return client.client(group.name(), (GroupType<Numbered<C>, Numbered<R>, ?>) type(group.name()));
+            }
+
+            @Override
+            @SuppressWarnings("unchecked") // The group's type has these commands and results.
+            public RaftClient<Numbered<C>, Numbered<R>> anyClient() {
+                int host = random.nextInt(processes.hosts());
+                if (group.member(host) == null || random.nextBoolean()) {
+                    return openClient(true);
+                }
+                RaftHostProcess process = Objects.requireNonNull(cluster.process(host));
+                return Objects.requireNonNull(process.host())
+                        .client(group.name(), (GroupType<Numbered<C>, Numbered<R>, ?>) process.type(group.name()));
             }
 
             @Override

@@ -5,6 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
+import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.cluster.HostCluster;
@@ -34,6 +35,13 @@ final class HostScenarios extends FinalScenarios {
         super(cluster, operator, random);
         this.cluster = cluster;
         this.types = types;
+    }
+
+    /** A host often notices a copy before its start returns. The operator would then discard the disk that has been put back. */
+    @Override
+    void putBack(int host, SimDisk original) {
+        super.putBack(host, original);
+        cluster.forgetStartFailure(host);
     }
 
     @Override

@@ -163,6 +163,12 @@ final class GroupNetwork implements Network {
         return caller.call(address, kind, request, timeout);
     }
 
+    /** As on the real network, only a host has peers with other cluster ids than its own. */
+    @Override
+    public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return caller.call(isHosted ? clusterId : 0, address, kind, request, timeout);
+    }
+
     @Override
     public CompletableFuture<byte[]> callInBundle(
             long clusterId, String address, int kind, byte[] request, Duration timeout) {
