@@ -195,7 +195,10 @@ public final class ClusterClient implements AutoCloseable {
         return requests.sendVoid(changes.task());
     }
 
-    /** Removes a member, as {@link Raft#remove} does; if that one leads, it hands leadership over before. */
+    /**
+     * Removes a member, as {@link Raft#remove} does; if that one leads, it hands leadership over before. A host with many groups
+     * may need more than the default {@link Builder#requestTimeout}, which {@link HostClient#remove} allows for.
+     */
     public CompletableFuture<@Nullable Void> remove(long id) {
         return requests.sendVoid(new RemoveTask(id));
     }

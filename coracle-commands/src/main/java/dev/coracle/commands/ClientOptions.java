@@ -20,12 +20,16 @@ final class ClientOptions {
     private TlsOptions tls;
 
     ClusterClient open(List<String> addresses) throws IOException {
+        return builder(addresses).open();
+    }
+
+    ClusterClient.Builder builder(List<String> addresses) throws IOException {
         ClusterClient.Builder client =
                 ClusterClient.builder().addresses(addresses).tls(tls.credentials());
         if (clusterName != null) {
             client.clusterName(clusterName);
         }
-        return client.open();
+        return client;
     }
 
     HostClient openHosts(List<String> addresses) throws IOException {

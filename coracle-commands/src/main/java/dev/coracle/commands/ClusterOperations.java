@@ -9,6 +9,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -44,7 +45,7 @@ final class ClusterOperations {
         private CommandSpec spec;
 
         @Mixin
-        private RunningCluster cluster;
+        RunningCluster cluster;
 
         @Override
         public final Integer call() {
@@ -54,7 +55,7 @@ final class ClusterOperations {
         }
 
         /** Does the command's work, and returns the exit status. */
-        abstract int run(ClusterClient client, PrintWriter out);
+        abstract int run(ClusterClient client, PrintWriter out) throws IOException;
     }
 
     @Command(
@@ -209,6 +210,9 @@ final class ClusterOperations {
 
     /** Changes something about one member, and lists the members afterwards. */
     abstract static class Change extends Operation {
+        /** How long a host may take to give up its replicas: as long as {@code HostClient.remove} allows by default. */
+        private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(45);
+
         @Parameters(paramLabel = "ID", description = "The member's id, as status prints it.")
         private long id;
 
@@ -219,11 +223,22 @@ final class ClusterOperations {
         }
 
         @Override
-        int run(ClusterClient client, PrintWriter out) {
+        int run(ClusterClient client, PrintWriter out) throws IOException {
             RunningCluster.member(client, id);
-            RunningCluster.await(change.apply(client).apply(id));
+            if (takesVote() && RunningCluster.areHosts(client)) {
+                try (ClusterClient patient = cluster.open(RELEASE_TIMEOUT)) {
+                    RunningCluster.await(change.apply(patient).apply(id));
+                }
+            } else {
+                RunningCluster.await(change.apply(client).apply(id));
+            }
             printMembers(client, out);
             return 0;
+        }
+
+        /** Whether the member no longer votes afterwards. A host then leaves all its groups first. */
+        boolean takesVote() {
+            return false;
         }
     }
 
@@ -239,6 +254,11 @@ final class ClusterOperations {
         Demote() {
             super(client -> id -> client.change(MemberChanges.none().demote(id)));
         }
+
+        @Override
+        boolean takesVote() {
+            return true;
+        }
     }
 
     @Command(
@@ -251,6 +271,11 @@ final class ClusterOperations {
     static final class Remove extends Change {
         Remove() {
             super(client -> client::remove);
+        }
+
+        @Override
+        boolean takesVote() {
+            return true;
         }
     }
 

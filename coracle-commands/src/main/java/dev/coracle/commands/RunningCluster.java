@@ -5,6 +5,7 @@ import dev.coracle.ClusterKind;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -37,6 +38,11 @@ final class RunningCluster {
         } catch (IllegalArgumentException e) {
             throw namingTheOption(e);
         }
+    }
+
+    /** Opens a further client, whose requests may take longer. */
+    ClusterClient open(Duration requestTimeout) throws IOException {
+        return client.builder(addresses).requestTimeout(requestTimeout).open();
     }
 
     HostClient openHosts() throws IOException {

@@ -6,6 +6,7 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.Inspector;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.node.StorageException;
@@ -15,6 +16,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,13 +63,16 @@ class HostCommandsTest {
     }
 
     private static RaftHost start(Path directory) throws StartException, StorageException {
+        return builder(directory).start();
+    }
+
+    private static RaftHostBuilder builder(Path directory) {
         return RaftHost.builder()
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(directory)
                 .segmentBytes(1 << 20)
                 .requestTimeout(Duration.ofSeconds(30))
-                .shards("carts", ORDERS, 2)
-                .start();
+                .shards("carts", ORDERS, 2);
     }
 
     @Test
@@ -81,6 +86,20 @@ class HostCommandsTest {
                 .as(output)
                 .isZero();
         assertThat(Inspector.groupDirectories(root.resolve("new"))).containsOnlyKeys("carts/0", "carts/1");
+    }
+
+    @Test
+    @Tag("long")
+    void aHostIsRemovedWithAllItsGroups(@TempDir Path root) throws Exception {
+        try (RaftHost first = start(root.resolve("first"));
+                RaftHost second = builder(root.resolve("second"))
+                        .join(first.raftAddress())
+                        .start()) {
+            assertThat(run("cluster", "remove", "--at=" + first.raftAddress(), String.valueOf(second.id())))
+                    .as(output)
+                    .isZero();
+            assertThat(first.status().groups()).allMatch(group -> group.voters().equals(List.of(first.id())));
+        }
     }
 
     @Test
