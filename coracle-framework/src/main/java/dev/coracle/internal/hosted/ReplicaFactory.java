@@ -36,6 +36,7 @@ import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.transport.ByteBudget;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -154,6 +155,12 @@ public final class ReplicaFactory {
             HostedMembership protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
+            // A service, such as the store, must not lose its sessions to those of the application's groups.
+            if (settings.service == null) {
+                ByteBudget.Share share = budgets.openSessions();
+                var unused = lifecycle.stopped().thenRun(share::close);
+                engine.replica().onSessions(new SessionTrimmer(engine.node(), share, resources.timing)::onChange);
+            }
             NodeStart nodeStart = engine.prepare();
             engine.replica()
                     .begin(Membership.requiring(Version.ofHosts(settings.isOnDisk())), engine.observer()::onMembership);

@@ -16,8 +16,11 @@ public final class HostBudgets {
     /** Four times the default of a single member, since one group gets a quarter. */
     private static final long MAX_DEFAULT_PENDING_BYTES = 256 << 20;
 
+    private static final long MAX_SESSION_BYTES = 512 << 20;
+
     private final SharedLimits limits;
     private final ByteBudget pending;
+    private final ByteBudget sessions;
     private final long seed;
 
     /**
@@ -32,7 +35,13 @@ public final class HostBudgets {
         long pendingBytes = maxPendingBytes == 0 ? byHeap : maxPendingBytes;
         this.limits = new SharedLimits(heapBytes, pendingBytes);
         this.pending = new ByteBudget(pendingBytes);
+        this.sessions = new ByteBudget(heapBytes == 0 ? MAX_SESSION_BYTES : Math.min(heapBytes / 8, MAX_SESSION_BYTES));
         this.seed = seed;
+    }
+
+    /** Opens a replica's share of the heap that client sessions may take. */
+    public ByteBudget.Share openSessions() {
+        return sessions.open(0);
     }
 
     /** Returns the budgets for a replica of the group with this id. They serve for any number of its starts. */

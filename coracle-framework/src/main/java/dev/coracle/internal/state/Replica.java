@@ -80,6 +80,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final PinPermit pinPermit = new PinPermit();
     private final SnapshotGuard guard = new SnapshotGuard();
     private MarkListener marks = (index, nonce) -> {};
+    private Consumer<Sessions> onSessions = changed -> {};
     private long lastSkippedIndex;
 
     /**
@@ -130,6 +131,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     /** Called before the applier runs. */
     public void onMark(MarkListener listener) {
         marks = listener;
+    }
+
+    /** Sets who is told, on the applier thread, that the size of the sessions has changed. Called before the applier runs. */
+    public void onSessions(Consumer<Sessions> listener) {
+        onSessions = listener;
     }
 
     public SnapshotGuard snapshotGuard() {
@@ -183,6 +189,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     @Override
     public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
         boolean uncertain = sessions.isExpiryUncertain();
+        long sessionBytes = sessions.bytes();
         EntryInfo entry = format.entryInfo(index, context);
         Object result = applyEntry(entry.withRequiredLevel(required().level()), data);
         // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
@@ -195,6 +202,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         }
         skips.appliedTo(index);
         format.applied(context, result);
+        if (sessions.bytes() != sessionBytes) {
+            onSessions.accept(sessions);
+        }
         return result;
     }
 
@@ -414,6 +424,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         snapshots.restore(metadata.index(), head.checkpoint(), replayedKind.onSnapshot(metadata.index(), data));
         skips.restoredTo(metadata.index());
         sessions.restore(head.sessions());
+        onSessions.accept(sessions);
         HashChain.Point point = head.hash();
         // Without a hash a new chain starts here, which cannot be compared with chains that started earlier.
         hash.restore(point == null ? new HashChain.Point(metadata.index(), metadata.index(), 0) : point);

@@ -37,6 +37,9 @@ public final class Sessions {
     /** The fixed cost counted for each result and each session. */
     public static final int OVERHEAD_BYTES = 64;
 
+    /** What the objects of a session with one result take beyond {@link #OVERHEAD_BYTES}. */
+    private static final int UNCOUNTED_BYTES = 192;
+
     private static final int VERSION = 1;
 
     /** Size marker: the result could not be encoded. */
@@ -159,6 +162,24 @@ public final class Sessions {
     /** The total counted against {@link #MAX_BYTES}. */
     long bytes() {
         return bytes;
+    }
+
+    /** An estimate of the heap that the sessions take. */
+    public long heapBytes() {
+        return bytes + (long) sessions.size() * UNCOUNTED_BYTES;
+    }
+
+    /** The least recently used sessions, as few as take {@code heapBytes} together. */
+    public List<SessionId> oldest(long heapBytes) {
+        List<SessionId> found = new ArrayList<>();
+        Iterator<Session> eldest = sessions.values().iterator();
+        long left = heapBytes;
+        while (left > 0 && eldest.hasNext()) {
+            Session session = eldest.next();
+            found.add(session.id);
+            left -= session.bytes + UNCOUNTED_BYTES;
+        }
+        return found;
     }
 
     /**
