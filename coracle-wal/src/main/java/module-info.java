@@ -9,5 +9,6 @@ module dev.coracle.wal {
     exports dev.coracle.wal;
     exports dev.coracle.wal.shared to
             dev.coracle,
+            dev.coracle.cli,
             dev.coracle.commands;
 }
