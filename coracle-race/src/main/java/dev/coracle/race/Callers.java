@@ -1,7 +1,7 @@
 package dev.coracle.race;
 
 /** Where the callers are. */
-enum Callers {
+public enum Callers {
     /** In the leader's process, and they call its node. */
     LEADER("at the leader"),
     /** In a follower's process, and they call its node, which forwards. */

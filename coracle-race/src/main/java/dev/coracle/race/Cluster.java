@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The processes of one contestant in one round: one for everything, or one for each node and, if callers are there, one for
  * the client. Every method throws a {@link TrialException} if a process has failed or takes too long.
  */
-final class Cluster implements AutoCloseable {
+public final class Cluster implements AutoCloseable {
     /** What a contestant has for its start, for an election, and for an order beside the time that the order names. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -37,7 +37,7 @@ final class Cluster implements AutoCloseable {
     private int leaderChanges;
 
     /** A cluster that is not started yet. */
-    Cluster(Trials trials, Plan plan, Contestant contestant, int round) throws IOException, TrialException {
+    public Cluster(Trials trials, Plan plan, Contestant contestant, int round) throws IOException, TrialException {
         this.trials = trials;
         this.plan = plan;
         this.contestant = contestant;
@@ -46,7 +46,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Starts the processes, and waits for a leader. */
-    void start() throws IOException, InterruptedException, TrialException {
+    public void start() throws IOException, InterruptedException, TrialException {
         int java = Runtime.version().feature();
         if (contestant == Contestant.AERON && java > LAST_JAVA_OF_AERON) {
             throw new TrialException("aeron does not run on Java " + java
@@ -76,7 +76,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Has callers make a load for so long. */
-    Sample call(Callers callers, Request request, Load load, Duration time)
+    public Sample call(Callers callers, Request request, Load load, Duration time)
             throws InterruptedException, TrialException {
         int target = target(callers);
         String answer = ask(target, new Order.Call(target, request, load, time.toMillis()), PATIENCE.plus(time));

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Who takes part: implementations of Raft, and yardsticks that show what the machine allows. */
-enum Contestant {
+public enum Contestant {
     CORACLE("CoracleNode", "CoracleClient", "coracle", "Coracle %s with its defaults"),
     JRAFT(
             "jraft.JRaftNode",
@@ -29,7 +29,7 @@ enum Contestant {
             "MicroRaft %s with a plain file in place of the store: its core at its best, but no node could recover"),
     RATIS("ratis.RatisNode", "ratis.RatisClient", "ratis-server", "Apache Ratis %s over gRPC"),
     PIPELINE(
-            "PipelineNode",
+            "pipeline.PipelineNode",
             "",
             "",
             "no Raft: the same way from the callers over a leader to two followers, with an fdatasync on each"),

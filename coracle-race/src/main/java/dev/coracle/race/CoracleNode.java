@@ -28,7 +28,7 @@ public final class CoracleNode implements Node {
     }
 
     /** Tells a member its address, its folder and the others. */
-    static void configure(RaftBuilder<?, ?, ?> builder, Place place) {
+    public static void configure(RaftBuilder<?, ?, ?> builder, Place place) {
         builder.raftAddress(place.site().address(place.number()))
                 .dataDirectory(place.folder())
                 .members(IntStream.range(0, COUNT)

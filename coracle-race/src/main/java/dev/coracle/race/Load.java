@@ -21,17 +21,17 @@ public record Load(Arrival arrival, int amount) {
     }
 
     /** So many are under way at any moment. */
-    static Load inFlight(int number) {
+    public static Load inFlight(int number) {
         return new Load(Arrival.IN_FLIGHT, number);
     }
 
     /** So many arrive in a second, on average. */
-    static Load random(int perSecond) {
+    public static Load random(int perSecond) {
         return new Load(Arrival.RANDOM, perSecond);
     }
 
     /** The words for it in tables and sentences. */
-    String text() {
+    public String text() {
         return String.format(
                 Locale.ROOT, "%,d %s", amount, arrival == Arrival.RANDOM ? "a second at random" : "in flight");
     }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A table as Markdown whose columns line up: words at the left, figures at the right. */
-final class MarkdownTable {
+public final class MarkdownTable {
     private final List<List<String>> rows = new ArrayList<>();
     private final int wordColumns;
 
@@ -13,20 +13,20 @@ final class MarkdownTable {
      * @param words the heads of the first columns
      * @param figures the heads of the others
      */
-    MarkdownTable(List<String> words, List<String> figures) {
+    public MarkdownTable(List<String> words, List<String> figures) {
         wordColumns = words.size();
         add(words, figures);
     }
 
     /** Adds a row; figures that it lacks at its end stay empty. */
-    void add(List<String> words, List<String> figures) {
+    public void add(List<String> words, List<String> figures) {
         List<String> row = new ArrayList<>(words);
         row.addAll(figures);
         rows.add(row);
     }
 
     /** Writes the head and all rows. */
-    void print(PrintWriter out) {
+    public void print(PrintWriter out) {
         int[] widths = new int[rows.get(0).size()];
         for (List<String> row : rows) {
             for (int column = 0; column < row.size(); column++) {

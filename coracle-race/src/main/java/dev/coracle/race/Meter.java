@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The callers of one measurement: one thread that makes a load and takes its {@link Sample}. */
-final class Meter {
+public final class Meter {
     private static final int FIRST_ANSWER_SECONDS = 20;
     private static final int RETRY_MILLIS = 10;
 
@@ -23,7 +23,7 @@ final class Meter {
     private @Nullable Throwable firstFailure;
 
     /** @param request makes one request */
-    Meter(Supplier<CompletableFuture<?>> request) {
+    public Meter(Supplier<CompletableFuture<?>> request) {
         this.request = request;
     }
 
@@ -35,7 +35,7 @@ final class Meter {
     }
 
     /** Makes a load for so long, and leaves nothing under way. */
-    Sample measure(Load load, long millis) throws InterruptedException {
+    public Sample measure(Load load, long millis) throws InterruptedException {
         awaitFirstAnswer();
         long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
         Sample sample = switch (load.arrival()) {

@@ -20,7 +20,7 @@ import java.util.List;
  * @param processes whether each node, and the client, has a process of its own
  * @param aeronIdle what idle threads of Aeron do
  */
-record Plan(
+public record Plan(
         List<Contestant> contestants,
         List<Callers> callers,
         List<Request> requests,
@@ -45,7 +45,7 @@ record Plan(
     }
 
     /** One turn of Coracle in one process, with commands at the leader. */
-    static Plan atLeader(Load load, int size) {
+    public static Plan atLeader(Load load, int size) {
         return new Plan(
                 List.of(Contestant.CORACLE),
                 List.of(Callers.LEADER),

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
  * What a contestant's process runs: a jar that names the libraries in the folder {@code lib} beside it. SOFAJRaft has a
  * jar of its own, since it does not run with the libraries of the others.
  */
-record Program(Path jar) {
+public record Program(Path jar) {
     /** Every contestant has the same heap: for all nodes together, or for each process. */
-    static final List<String> SHARED_HEAP = List.of("-Xms1g", "-Xmx2g");
+    public static final List<String> SHARED_HEAP = List.of("-Xms1g", "-Xmx2g");
 
     private static final List<String> OWN_HEAP = List.of("-Xms512m", "-Xmx1g");
 
@@ -25,7 +25,7 @@ record Program(Path jar) {
             "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
 
     /** The program of a contestant, as the build leaves it. */
-    static Program of(Contestant contestant) {
+    public static Program of(Contestant contestant) {
         Path own = ownJar();
         return new Program(
                 contestant == Contestant.JRAFT
@@ -60,7 +60,7 @@ record Program(Path jar) {
     }
 
     /** The command that starts a main class, whose last arguments are the site. */
-    List<String> command(List<String> jvmOptions, Class<?> main, List<String> arguments, Site site) {
+    public List<String> command(List<String> jvmOptions, Class<?> main, List<String> arguments, Site site) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmOptions);
@@ -73,7 +73,7 @@ record Program(Path jar) {
     }
 
     /** The version of a library that the jar names. The folder may still hold others, from earlier builds. */
-    String version(String artifact) {
+    public String version(String artifact) {
         try (JarFile file = new JarFile(jar.toFile())) {
             String libraries = file.getManifest().getMainAttributes().getValue(Attributes.Name.CLASS_PATH);
             Matcher library = Pattern.compile("lib/" + Pattern.quote(artifact) + "-([0-9]\\S*)\\.jar")

@@ -1,6 +1,8 @@
 package dev.coracle.race;
 
 import dev.coracle.benchmarks.Machine;
+import dev.coracle.race.groups.GroupsRaceCommand;
+import dev.coracle.race.store.StoreRaceCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

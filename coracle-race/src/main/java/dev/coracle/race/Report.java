@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** The end of a race as Markdown that can be read as it stands: method, machine, table, and remarks on the contestants. */
-final class Report {
+public final class Report {
     private Report() {}
 
     /** Writes the report. */
@@ -26,14 +26,14 @@ final class Report {
     }
 
     /** Writes where the figures come from. */
-    static void printMachine(Machine machine, PrintWriter out) {
+    public static void printMachine(Machine machine, PrintWriter out) {
         out.printf(
                 "%d cores, %s, %s, %s on %s.%n%n",
                 machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
     }
 
     /** Writes a warning if nothing was durable. */
-    static void warnOfMemory(Machine machine, PrintWriter out) {
+    public static void warnOfMemory(Machine machine, PrintWriter out) {
         if (machine.isInMemory()) {
             out.println();
             out.println("NB: this file system is in memory, and an fdatasync costs nothing: choose another --dir");
@@ -65,12 +65,12 @@ final class Report {
     }
 
     /** Formats figures the same everywhere. */
-    static String format(String format, Object... values) {
+    public static String format(String format, Object... values) {
         return String.format(Locale.ROOT, format, values);
     }
 
     /** The median, and in parentheses the least and the most, each in the format {@code figure}. */
-    static String text(String figure, Spread spread) {
+    public static String text(String figure, Spread spread) {
         return format(figure + " (" + figure + " to " + figure + ")", spread.median(), spread.least(), spread.most());
     }
 }

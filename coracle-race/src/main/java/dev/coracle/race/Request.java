@@ -1,7 +1,7 @@
 package dev.coracle.race;
 
 /** What the callers ask for. */
-enum Request {
+public enum Request {
     /** That a command is replicated and applied. */
     WRITE,
     /** A linearizable read. */

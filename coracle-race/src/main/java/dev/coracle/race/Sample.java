@@ -15,7 +15,7 @@ import java.util.Locale;
  * @param failed the requests that failed
  * @param unsent those that arrived at random and were never sent, since the contestant fell behind
  */
-record Sample(
+public record Sample(
         long answered,
         double perSecond,
         double p50Millis,
@@ -41,7 +41,7 @@ record Sample(
     }
 
     /** One line that {@link #parse} reads. */
-    String toLine() {
+    public String toLine() {
         return String.format(
                 Locale.ROOT,
                 "%d %s %s %s %s %s %d %d",
@@ -56,7 +56,7 @@ record Sample(
     }
 
     /** The sample of a line. */
-    static Sample parse(String line) {
+    public static Sample parse(String line) {
         String[] fields = line.split(" ", -1);
         return new Sample(
                 Long.parseLong(fields[0]),

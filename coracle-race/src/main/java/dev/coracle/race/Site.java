@@ -58,7 +58,7 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
     }
 
     /** The site that {@link #toArguments} wrote down. */
-    static Site parse(List<String> arguments) {
+    public static Site parse(List<String> arguments) {
         return new Site(
                 Arrays.stream(arguments.get(0).split(",", -1))
                         .map(Integer::valueOf)

@@ -9,9 +9,9 @@ import java.util.Arrays;
  * @param least the smallest
  * @param most the greatest
  */
-record Spread(double median, double least, double most) {
+public record Spread(double median, double least, double most) {
     /** Sums up the values. */
-    static Spread of(double... values) {
+    public static Spread of(double... values) {
         if (values.length == 0) {
             return new Spread(Double.NaN, Double.NaN, Double.NaN);
         }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * A process of one contestant in one round: all of its nodes, one or none, and callers that work on an {@link Order}. It uses
  * the JDK alone, since it meets the libraries of every contestant. Nothing in it stops in order: the race kills it.
  */
-final class Trial {
+public final class Trial {
     /** What an answer begins with, among whatever else the libraries print. The first one says that the nodes run. */
     static final String ANSWER = "race-answer: ";
 
@@ -68,13 +68,13 @@ final class Trial {
     }
 
     /** Prints a failure and ends the process. */
-    static void fail(Throwable failure) {
+    public static void fail(Throwable failure) {
         failure.printStackTrace();
         Runtime.getRuntime().halt(FAILED);
     }
 
     /** The race holds the other end of the standard input as long as it lives, so this process ends with it. */
-    static BlockingQueue<String> readOrders() {
+    public static BlockingQueue<String> readOrders() {
         BlockingQueue<String> orders = new LinkedBlockingQueue<>();
         Daemon.start("race-orders", () -> {
             try {
@@ -89,7 +89,7 @@ final class Trial {
     }
 
     /** In one write and on a line of its own, whatever another thread is printing. */
-    static void answer(String text) {
+    public static void answer(String text) {
         System.out.print("\n" + ANSWER + text + "\n");
         System.out.flush();
     }

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The race's end of the pipes to a {@link Trial}: orders go in, and answers come out among whatever else it prints. */
-final class TrialProcess {
+public final class TrialProcess {
     private static final int LAST_LINES = 12;
 
     private final Process process;
@@ -54,12 +54,12 @@ final class TrialProcess {
     }
 
     /** The process itself. */
-    Process process() {
+    public Process process() {
         return process;
     }
 
     /** Sends an order. */
-    void tell(String order) {
+    public void tell(String order) {
         try {
             Writer input = process.outputWriter();
             input.write(order + "\n");
@@ -71,12 +71,12 @@ final class TrialProcess {
 
     /** The next answer, null if none comes within so long. */
     @Nullable
-    String poll(long millis) throws InterruptedException {
+    public String poll(long millis) throws InterruptedException {
         return answers.poll(millis, TimeUnit.MILLISECONDS);
     }
 
     /** The status and the last words of a process that has ended, as the end of a sentence. */
-    String failure() throws InterruptedException {
+    public String failure() throws InterruptedException {
         String status = "failed with status " + process.waitFor();
         outputEnded.await();
         synchronized (lastLines) {

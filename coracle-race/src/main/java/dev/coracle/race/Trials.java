@@ -11,7 +11,7 @@ import java.util.List;
  * The owner of a race's processes and folders. When it is closed, or this process is told to end, the processes that run are
  * ended and the folders deleted.
  */
-final class Trials implements AutoCloseable {
+public final class Trials implements AutoCloseable {
     private static final String PREFIX = "coracle-race-";
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
 
@@ -22,13 +22,13 @@ final class Trials implements AutoCloseable {
     private boolean ended;
 
     /** @param parent where folders are made, on the file system that is measured */
-    Trials(Path parent) {
+    public Trials(Path parent) {
         this.parent = parent;
         Runtime.getRuntime().addShutdownHook(atExit);
     }
 
     /** Makes the folders for a cluster, and finds its ports. */
-    synchronized Site newSite(Timeouts timeouts, AeronIdle aeronIdle) throws IOException, TrialException {
+    public synchronized Site newSite(Timeouts timeouts, AeronIdle aeronIdle) throws IOException, TrialException {
         requireNotEnded();
         return new Site(
                 FreePorts.find(Node.COUNT * Site.PORTS_PER_NODE),
@@ -45,7 +45,7 @@ final class Trials implements AutoCloseable {
     }
 
     /** Starts a process. */
-    synchronized TrialProcess start(List<String> command) throws IOException, TrialException {
+    public synchronized TrialProcess start(List<String> command) throws IOException, TrialException {
         requireNotEnded();
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         running.add(process);
@@ -59,7 +59,7 @@ final class Trials implements AutoCloseable {
     }
 
     /** Ends the processes of a cluster, and deletes its folders. */
-    synchronized void discard(List<Process> processes, Site site) {
+    public synchronized void discard(List<Process> processes, Site site) {
         remove(processes, List.of(site.folder(), site.memory()));
     }
 

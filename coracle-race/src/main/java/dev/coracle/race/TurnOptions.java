@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** The options that the subcommands of {@code race} share. */
-final class TurnOptions {
+public final class TurnOptions {
     @Option(
             names = "--turns",
             paramLabel = "NUMBER",
@@ -44,7 +44,7 @@ final class TurnOptions {
     TurnOptions() {}
 
     /** Checks the options, and gives the folder for the servers' files. */
-    Path check(CommandSpec spec) {
+    public Path check(CommandSpec spec) {
         if (turns < 1 || seconds < 1 || warmSeconds < 1) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(), "--turns, --seconds and --warm-seconds must be at least 1");
@@ -52,20 +52,20 @@ final class TurnOptions {
         return RaceOptions.directory(spec, directory);
     }
 
-    int turns() {
+    public int turns() {
         return turns;
     }
 
-    Duration turn() {
+    public Duration turn() {
         return Duration.ofSeconds(seconds);
     }
 
-    Duration warmUp() {
+    public Duration warmUp() {
         return Duration.ofSeconds(warmSeconds);
     }
 
     /** The method in a sentence. */
-    String text() {
+    public String text() {
         return Report.format(
                 "%d s to warm up; the median of %d turns of %d s, with the least and the most.",
                 warmSeconds, turns, seconds);

@@ -1,6 +1,12 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
 import dev.coracle.benchmarks.Machine;
+import dev.coracle.race.MarkdownTable;
+import dev.coracle.race.Node;
+import dev.coracle.race.Report;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.Trials;
+import dev.coracle.race.TurnOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -19,9 +25,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "store",
         description = "Measures the store: three durable members in processes of their own, and connected clients.")
-final class StoreRaceCommand implements Callable<Integer> {
+public final class StoreRaceCommand implements Callable<Integer> {
     /** What can be measured. */
-    enum Part {
+    public enum Part {
         PUTS,
         HANDOVERS,
         QUEUE,

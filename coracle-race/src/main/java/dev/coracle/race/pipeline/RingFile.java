@@ -1,4 +1,4 @@
-package dev.coracle.race;
+package dev.coracle.race.pipeline;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

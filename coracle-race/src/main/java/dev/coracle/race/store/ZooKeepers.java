@@ -1,5 +1,10 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
+import dev.coracle.race.Daemon;
+import dev.coracle.race.Node;
+import dev.coracle.race.Place;
+import dev.coracle.race.Site;
+import dev.coracle.race.Trial;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Properties;

@@ -1,12 +1,25 @@
-package dev.coracle.race;
+package dev.coracle.race.groups;
 
-import static dev.coracle.race.BlockingCounter.commandsTo;
 import static dev.coracle.race.Report.format;
 import static dev.coracle.race.Report.text;
+import static dev.coracle.race.groups.BlockingCounter.commandsTo;
 
 import dev.coracle.HostClient;
 import dev.coracle.Proposer;
-import dev.coracle.race.HostProcess.Verb;
+import dev.coracle.race.Callers;
+import dev.coracle.race.Cluster;
+import dev.coracle.race.Contestant;
+import dev.coracle.race.Load;
+import dev.coracle.race.MarkdownTable;
+import dev.coracle.race.Meter;
+import dev.coracle.race.Node;
+import dev.coracle.race.Plan;
+import dev.coracle.race.Request;
+import dev.coracle.race.Sample;
+import dev.coracle.race.Spread;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.Trials;
+import dev.coracle.race.groups.HostProcess.Verb;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -105,8 +118,9 @@ final class GroupsRace {
             table.add(
                     List.of("its file descriptors, without the JVM's and the jars"),
                     List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
-            table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
             table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
+            // Only now, since this collection shrinks the heap, and the collector would then work all the time.
+            table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
 
             double[] failovers = new double[turns];
             double[] starts = new double[turns];
@@ -157,7 +171,7 @@ final class GroupsRace {
 
     /** The blocked groups get their share of the commands all the while, from the same client. */
     MarkdownTable blocked() throws IOException, InterruptedException, TrialException {
-        try (Hosts hosts = Hosts.apart(trials, USUAL_GROUPS);
+        try (Hosts hosts = Hosts.together(trials, USUAL_GROUPS);
                 HostClient client = open(hosts)) {
             List<? extends Proposer<byte[], ?>> all = shards(client);
             List<? extends Proposer<byte[], ?>> blocked = all.subList(0, BLOCKED_GROUPS);
@@ -196,9 +210,7 @@ final class GroupsRace {
     }
 
     private static HostClient open(Hosts hosts) throws InterruptedException, TrialException {
-        for (int process = 0; process < Node.COUNT; process++) {
-            hosts.awaitLeaders(process, 0);
-        }
+        hosts.awaitLeaders();
         return HostClient.builder().addresses(hosts.addresses()).open();
     }
 

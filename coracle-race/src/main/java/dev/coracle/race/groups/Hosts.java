@@ -1,5 +1,15 @@
-package dev.coracle.race;
+package dev.coracle.race.groups;
 
+import dev.coracle.race.AeronIdle;
+import dev.coracle.race.Contestant;
+import dev.coracle.race.Node;
+import dev.coracle.race.Program;
+import dev.coracle.race.Sample;
+import dev.coracle.race.Site;
+import dev.coracle.race.Timeouts;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.TrialProcess;
+import dev.coracle.race.Trials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,6 +58,13 @@ final class Hosts implements AutoCloseable {
 
     List<String> addresses() {
         return site.addresses();
+    }
+
+    /** Waits until each process knows a leader of every group. */
+    void awaitLeaders() throws InterruptedException, TrialException {
+        for (int process = 0; process < processes.size(); process++) {
+            awaitLeaders(process, 0);
+        }
     }
 
     /** Waits until a process knows a leader of every group, other than the host {@code deadId}. */

@@ -1,5 +1,7 @@
-package dev.coracle.race;
+package dev.coracle.race.pipeline;
 
+import dev.coracle.race.Daemon;
+import dev.coracle.race.Place;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -1,5 +1,7 @@
-package dev.coracle.race;
+package dev.coracle.race.pipeline;
 
+import dev.coracle.race.Node;
+import dev.coracle.race.Place;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,6 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
+import dev.coracle.race.TrialException;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;

@@ -1,6 +1,12 @@
-package dev.coracle.race;
+package dev.coracle.race.groups;
 
 import dev.coracle.benchmarks.Machine;
+import dev.coracle.race.MarkdownTable;
+import dev.coracle.race.Node;
+import dev.coracle.race.Report;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.Trials;
+import dev.coracle.race.TurnOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -15,9 +21,9 @@ import picocli.CommandLine.Spec;
 
 /** The command {@code race groups}. */
 @Command(name = "groups", description = "Measures three durable hosts of many groups.")
-final class GroupsRaceCommand implements Callable<Integer> {
+public final class GroupsRaceCommand implements Callable<Integer> {
     /** What can be measured. */
-    enum Part {
+    public enum Part {
         RATE,
         SINGLE,
         SIZE,

@@ -1,4 +1,4 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
 import dev.coracle.store.Store;
 import java.time.Duration;

@@ -1,5 +1,10 @@
-package dev.coracle.race;
+package dev.coracle.race.pipeline;
 
+import dev.coracle.race.Daemon;
+import dev.coracle.race.Loopback;
+import dev.coracle.race.Node;
+import dev.coracle.race.Place;
+import dev.coracle.race.Target;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;

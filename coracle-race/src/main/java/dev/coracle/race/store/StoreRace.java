@@ -1,8 +1,17 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
 import static dev.coracle.race.Report.format;
 import static dev.coracle.race.Report.text;
 
+import dev.coracle.race.Contestant;
+import dev.coracle.race.Load;
+import dev.coracle.race.MarkdownTable;
+import dev.coracle.race.Meter;
+import dev.coracle.race.Program;
+import dev.coracle.race.Sample;
+import dev.coracle.race.Spread;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.Trials;
 import dev.coracle.store.Store;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,8 +1,12 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
 import dev.coracle.StartException;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.node.StorageException;
+import dev.coracle.race.CoracleNode;
+import dev.coracle.race.Place;
+import dev.coracle.race.Site;
+import dev.coracle.race.Trial;
 import dev.coracle.store.Store;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,7 +14,7 @@ import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 
 /** What {@code race store} measures, and the main class of its servers' processes. */
-enum Service {
+public enum Service {
     /** Coracle's store with its defaults. */
     CORACLE,
     /** Coracle's store, which also serves etcd's API. */
@@ -45,7 +49,7 @@ enum Service {
     }
 
     /** The bytes on this process's heap after a collection. */
-    static long usedHeapBytes() {
+    public static long usedHeapBytes() {
         System.gc();
         Runtime runtime = Runtime.getRuntime();
         return runtime.totalMemory() - runtime.freeMemory();

@@ -1,5 +1,14 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
+import dev.coracle.race.AeronIdle;
+import dev.coracle.race.Contestant;
+import dev.coracle.race.Node;
+import dev.coracle.race.Program;
+import dev.coracle.race.Site;
+import dev.coracle.race.Timeouts;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.TrialProcess;
+import dev.coracle.race.Trials;
 import dev.coracle.store.Store;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.coracle.race;
+package dev.coracle.race.groups;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;

@@ -1,4 +1,4 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
 import java.util.List;
 import java.util.concurrent.ExecutionException;

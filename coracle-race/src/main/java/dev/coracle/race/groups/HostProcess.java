@@ -1,4 +1,4 @@
-package dev.coracle.race;
+package dev.coracle.race.groups;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.coracle.GroupStatus;
@@ -8,6 +8,14 @@ import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
+import dev.coracle.race.Daemon;
+import dev.coracle.race.Load;
+import dev.coracle.race.Meter;
+import dev.coracle.race.Node;
+import dev.coracle.race.Sample;
+import dev.coracle.race.Site;
+import dev.coracle.race.Trial;
+import dev.coracle.race.store.Service;
 import java.lang.management.ManagementFactory;
 import java.net.URL;
 import java.util.ArrayList;

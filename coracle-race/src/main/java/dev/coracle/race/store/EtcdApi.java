@@ -1,5 +1,8 @@
-package dev.coracle.race;
+package dev.coracle.race.store;
 
+import dev.coracle.race.Node;
+import dev.coracle.race.Site;
+import dev.coracle.race.TrialException;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.maintenance.StatusResponse;
