@@ -5,8 +5,10 @@ import static dev.coracle.Hosts.SUM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.TaskCalls;
+import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.transport.grpc.CallException;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -118,6 +121,7 @@ class HostClientTest {
         hosts.startThree(host -> host.group("orders", SUM));
         World real = World.real();
         Set<String> cut = ConcurrentHashMap.newKeySet();
+        List<byte[]> queries = new CopyOnWriteArrayList<>();
         World.Networks networks = new World.Networks() {
             @Override
             public Network bind(World.Binding binding) {
@@ -126,13 +130,17 @@ class HostClientTest {
 
             @Override
             public Caller caller(ChannelCredentials credentials) {
-                return cutOff(real.networks().caller(credentials), cut);
+                return cutOff(real.networks().caller(credentials), cut, queries);
             }
         };
         HostClient client =
                 open(builder().open(new World(real.clock(), real.disk(), real.random(), real.threads(), networks)));
         RaftClient<Long, Long> orders = client.client("orders", SUM);
         ClientSession<Long, Long> session = orders.openSession().join();
+        assertThat(orders.query(0L).join()).isZero();
+        assertThat(TaskCodec.Head.read(new ByteReader(queries.get(0))).relayed())
+                .as("a query may be relayed although the leader is in reach, and could then wait behind one that hangs")
+                .isFalse();
 
         cut.add(hosts.address((int) leaderOf(orders)));
 
@@ -142,7 +150,7 @@ class HostClientTest {
                 .isEqualTo(hosts.get(1).status("orders").orElseThrow().leader());
     }
 
-    private static Caller cutOff(Caller network, Set<String> addresses) {
+    private static Caller cutOff(Caller network, Set<String> addresses, List<byte[]> queries) {
         return new Caller() {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
@@ -152,6 +160,9 @@ class HostClientTest {
             @Override
             public CompletableFuture<byte[]> call(
                     long clusterId, String address, int kind, byte[] request, Duration timeout) {
+                if (kind == CallKind.QUERY) {
+                    queries.add(request);
+                }
                 return addresses.contains(address)
                         ? CompletableFuture.failedFuture(
                                 new CallException(CallException.Kind.UNREACHABLE, false, "cut off"))

@@ -87,6 +87,15 @@ class SingleHostTest {
         RaftHost withoutType = restart(builder -> builder.group("orders", other));
         assertThat(Hosts.awaitStop(withoutType, "carts/0")).contains("no type \"sum\"");
         assertThat(withoutType.status().stopped()).isEqualTo(2);
+        try (HostClient client =
+                HostClient.builder().addresses(withoutType.raftAddress()).open()) {
+            RaftClient<Long, Long> cart = client.client("carts/0", SUM);
+            Cluster.until(
+                    "the client names the missing type",
+                    () -> cart.propose(1L, Duration.ofMillis(200))
+                            .handle((sum, failure) -> failure.getMessage().contains("lacks the type \"sum\""))
+                            .join());
+        }
 
         assertThat(restart(builder -> builder.shards("carts", SUM, 2))
                         .shards("carts", SUM)

@@ -29,9 +29,16 @@ record ExpectedGroup(String name, String type, String kind, String set, int shar
                 : "is now one of " + location.shards() + " shards, not of " + shards + ". Open a new client";
     }
 
+    /** What it means if the host at this address does not know the group's cluster id. */
+    String noReplicaAt(String address) {
+        return address + " runs no replica of \"" + name + "\": the host lacks the type \"" + type
+                + "\", its replica is starting or has stopped, or it belongs to another cluster. HostClient.status tells which";
+    }
+
     String absence() {
         return set.isEmpty()
-                ? "there is no group \"" + name + "\". Correct the name, or declare it with RaftHostBuilder.group"
+                ? "there is no group \"" + name
+                        + "\". Correct the name, which for a shard ends with its number, as in carts/0, or declare it with RaftHostBuilder.group"
                 : "there are no shards \"" + set + "\". Correct the name, or declare them with RaftHostBuilder.shards";
     }
 }

@@ -344,7 +344,9 @@ final class GroupRoute extends Route implements GroupLocator.Client {
                 return;
             }
             target.onError(error);
-            Failure failure = Calls.leaderFailure(error, target.id);
+            Failure failure = Calls.isOtherCluster(error)
+                    ? new Failure(Failure.Kind.NO_LEADER, target.id, expected.noReplicaAt(target.address))
+                    : Calls.failure(error, target.id);
             learnFrom(failure);
             if (failure.kind() == Failure.Kind.UNKNOWN) {
                 root.onLost(attempt, target.id, failure);

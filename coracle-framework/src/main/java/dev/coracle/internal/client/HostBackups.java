@@ -32,7 +32,7 @@ public final class HostBackups {
         byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
         catalogue = BackupReceiver.await(calls.run(
                 timeout,
-                () -> calls.call(found.clusterId(), found.address(), CallKind.CATALOGUE, request, timeout)
+                () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
                         .thenApply(Calls.decoding(found.address(), CatalogueState::decode))));
         hosts.add(found.address());
         found.list().members().stream()

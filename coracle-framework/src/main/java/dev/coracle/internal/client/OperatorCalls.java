@@ -135,7 +135,7 @@ public final class OperatorCalls {
     }
 
     private CompletableFuture<HostStatus> askHost(long clusterId, String address) {
-        return call(clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
+        return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
                 .thenApply(Calls.decoding(address, HostStatusCall::decode))
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
@@ -147,7 +147,7 @@ public final class OperatorCalls {
                 timeout,
                 () -> find().thenCompose(found -> {
                     String address = found.knowsLeader() ? found.list().leaderAddress() : found.address();
-                    return call(found.clusterId(), address, CallKind.BALANCE_LEADERS, request, timeout)
+                    return callHost(found.clusterId(), address, CallKind.BALANCE_LEADERS, request)
                             .thenApply(Calls.decoding(address, reply -> new ByteReader(reply).int32("moved")))
                             .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
                 }));
@@ -322,6 +322,18 @@ public final class OperatorCalls {
 
     CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration limit) {
         return Calls.send(caller, clusterId, address, kind, request, limit);
+    }
+
+    /** A call that only hosts know. A release without kinds of clusters has let the client in, and cannot read it. */
+    CompletableFuture<byte[]> callHost(long clusterId, String address, int kind, byte[] request) {
+        return call(clusterId, address, kind, request, timeout)
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(
+                        Calls.isUnknownKind(kind, Calls.text(error))
+                                ? new IOException(
+                                        address
+                                                + ": a single member listens there, not a RaftHost. Use a ClusterClient",
+                                        Calls.cause(error))
+                                : error));
     }
 
     /** A call that may take as long as a snapshot, but fails early if the member stops answering pings. */
