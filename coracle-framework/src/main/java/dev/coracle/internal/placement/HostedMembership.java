@@ -73,7 +73,7 @@ public final class HostedMembership implements MembershipProtocol {
         }
         config.shareCommit(true)
                 .fastFailover(true)
-                .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership));
+                .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership).sparse());
     }
 
     /** Called once the node runs. */

@@ -10,6 +10,7 @@ import dev.coracle.node.HeartbeatNotes;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -36,6 +37,9 @@ public final class HashCheck implements HeartbeatNotes {
     /** How long a follower with a mismatch waits for a majority to decide. */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
 
+    /** In a {@linkplain #sparse sparse} check, every so many heartbeats repeat a claim that is confirmed already. */
+    static final int SPARSE_HEARTBEATS = 5;
+
     private static final int MAX_SENT_CLAIMS = 64;
 
     private static final int VERSION = 1;
@@ -52,7 +56,10 @@ public final class HashCheck implements HeartbeatNotes {
     private final LongSupplier id;
     private final Supplier<Membership> membership;
 
+    private boolean sparse;
+
     // As a follower.
+    private boolean claimUnanswered;
     private @Nullable Claim pendingClaim;
     private @Nullable Point report;
     private @Nullable Mismatch mismatch;
@@ -63,6 +70,9 @@ public final class HashCheck implements HeartbeatNotes {
     private final Map<Long, Long> agreed = new HashMap<>();
 
     private final Map<Long, Point> differing = new HashMap<>();
+
+    /** How many heartbeats to each member have had no claim since the last one. */
+    private final Map<Long, Integer> omitted = new HashMap<>();
 
     /** Recent claims sent as a leader. Reports may arrive after the chain has dropped those hashes. */
     private final ArrayDeque<Point> sentClaims = new ArrayDeque<>();
@@ -78,6 +88,15 @@ public final class HashCheck implements HeartbeatNotes {
         this.membership = membership;
     }
 
+    /**
+     * Leaves out most notes while a follower has confirmed the leader's latest hash. They are a sixth of the work of an idle
+     * host. Some are still sent, since the follower may have restarted with other entries.
+     */
+    public HashCheck sparse() {
+        sparse = true;
+        return this;
+    }
+
     @Override
     public long knownCommit() {
         return leaderApplied;
@@ -85,6 +104,12 @@ public final class HashCheck implements HeartbeatNotes {
 
     @Override
     public byte @Nullable [] forFollower(long follower) {
+        if (sparse && agreed.getOrDefault(follower, -1L) == chain.index()) {
+            if (omitted.merge(follower, 1, Integer::sum) < SPARSE_HEARTBEATS) {
+                return null;
+            }
+            omitted.remove(follower);
+        }
         Point end = chain.at(chain.index());
         if (end == null) {
             return null;
@@ -103,9 +128,10 @@ public final class HashCheck implements HeartbeatNotes {
     @Override
     public byte @Nullable [] forLeader(long leader) {
         Point latest = report;
-        if (latest == null) {
+        if (latest == null || (sparse && !claimUnanswered)) {
             return null;
         }
+        claimUnanswered = false;
         ByteWriter out = new ByteWriter().int8(VERSION).int8(REPORT);
         latest.write(out);
         return out.toByteArray();
@@ -137,6 +163,7 @@ public final class HashCheck implements HeartbeatNotes {
     // ---- the follower
 
     private void onClaim(long leader, Point leaderPoint, long confirmed) {
+        claimUnanswered = true;
         leaderApplied = Math.max(leaderApplied, leaderPoint.index());
         if (leaderPoint.origin() != chain.origin()) {
             chain.follow(leaderPoint);
@@ -216,10 +243,7 @@ public final class HashCheck implements HeartbeatNotes {
 
     private void onReport(long from, Point reported) {
         Membership members = membership.get();
-        Point own = sentClaims.stream()
-                .filter(claim -> claim.index() == reported.index())
-                .findFirst()
-                .orElseGet(() -> chain.at(reported.index()));
+        Point own = ownPoint(reported.index());
         if (own == null
                 || own.origin() != reported.origin()
                 || !members.configuration().contains(from)) {
@@ -247,6 +271,17 @@ public final class HashCheck implements HeartbeatNotes {
                             + "up to index " + own.index() + " the hash of all entries is " + hex(own) + " here and "
                             + hex(reported) + " on " + Ids.nameOf(from) + ". " + advice());
         }
+    }
+
+    /** This member's hash at an index. A report usually concerns the latest claim. */
+    private @Nullable Point ownPoint(long index) {
+        for (Iterator<Point> claims = sentClaims.descendingIterator(); claims.hasNext(); ) {
+            Point claim = claims.next();
+            if (claim.index() == index) {
+                return claim;
+            }
+        }
+        return chain.at(index);
     }
 
     private boolean isMajorityDiffering(List<Long> voters) {

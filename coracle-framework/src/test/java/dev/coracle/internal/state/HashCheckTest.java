@@ -336,4 +336,28 @@ class HashCheckTest {
         node(1).check.received(9, out.toByteArray());
         heartbeat(1, 2, 3);
     }
+
+    @Test
+    void aSparseCheckSavesNotesAndStillFindsAMemberThatRestartsWithOtherEntries() {
+        start(3);
+        nodes.values().forEach(node -> node.check.sparse());
+        applyAll(1, 5);
+        heartbeat(1, 2, 3);
+        assertThat(node(1).check.forFollower(2)).isNull();
+        assertThat(node(2).check.forLeader(1)).isNull();
+
+        nodes.put(3L, new Node(3));
+        node(3).check.sparse();
+        node(3).apply(1, 4);
+        node(3).applyWrongly(5);
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < HashCheck.SPARSE_HEARTBEATS; i++) {
+                        heartbeat(1, 3);
+                    }
+                })
+                .isInstanceOf(DivergedException.class);
+
+        node(1).apply(6, 6);
+        assertThat(node(1).check.forFollower(2)).isNotNull();
+    }
 }

@@ -7,6 +7,7 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.internal.apply.Applier;
 import dev.coracle.node.internal.loop.Loop;
+import dev.coracle.node.internal.pool.AgentPool;
 import dev.coracle.node.internal.pool.AgentPool.Handle;
 import dev.coracle.node.internal.pool.Rounds;
 import dev.coracle.node.internal.pool.SharedWrites;
@@ -23,9 +24,6 @@ import java.util.function.Consumer;
  * {@link Agent#restNanos} have passed.
  */
 public final class HostAgents {
-    /** The longest sleep of a loop that wakes for its ticks. A stopped one repeats what failed on a full heap. */
-    private static final long POLL_NANOS = 1_000_000_000;
-
     private final Clock clock;
     private final Rounds loops;
     private final SharedWrites writes;
@@ -86,7 +84,7 @@ public final class HostAgents {
             limitedSnapshotWriter = permits.limit(snapshotWriter);
             loop = find(Loop.class);
             loop.shareThread();
-            long maxSleepNanos = loop.restsUntilTick() ? POLL_NANOS : Math.max(1, config.tickNanos() / 2);
+            long maxSleepNanos = loop.restsUntilTick() ? AgentPool.FOREVER_NANOS : Math.max(1, config.tickNanos() / 2);
             loopHandle = loops.addWithHelp(loop, maxSleepNanos, onError);
             writerHandle = writes.add(find(StorageWriter.class), loopHandle, onError);
         }

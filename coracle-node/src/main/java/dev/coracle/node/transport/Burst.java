@@ -56,7 +56,7 @@ public final class Burst {
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
     /** The current batch within {@link #runUnbatched}. */
-    private static final Burst NEVER = new Burst();
+    private static final Burst NEVER = new Burst(false);
 
     private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
@@ -72,7 +72,8 @@ public final class Burst {
      */
     private static volatile boolean busy;
 
-    // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. The batch is in the
+    // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. A watched batch is in
+    // the
     // WAITING set if and only if it has such flushes.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
@@ -88,7 +89,12 @@ public final class Burst {
     /** Whether the work is done, and the deferred flushes are being run. Confined to the batch's thread. */
     private boolean ending;
 
-    private Burst() {}
+    /** Whether the timer watches this batch. Only then is it ever in {@link #WAITING}. */
+    private final boolean watched;
+
+    private Burst(boolean watched) {
+        this.watched = watched;
+    }
 
     private static ScheduledThreadPoolExecutor newTimer() {
         var timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.shared("coracle-burst-timer"));
@@ -102,12 +108,21 @@ public final class Burst {
      * are run once at the end. Nothing is deferred if there is only one item.
      */
     public static void run(int items, Runnable work) {
+        run(items, work, true);
+    }
+
+    /** Like {@link #run}, for work that is short and runs no application code. It saves the wake-ups of the timer. */
+    public static void runUnwatched(int items, Runnable work) {
+        run(items, work, false);
+    }
+
+    private static void run(int items, Runnable work, boolean watched) {
         Burst outer = items <= 1 ? null : CURRENT.get();
         if (items <= 1 || (outer != null && !outer.ending)) {
             work.run();
             return;
         }
-        Burst burst = new Burst();
+        Burst burst = new Burst(watched);
         CURRENT.set(burst);
         try {
             work.run();
@@ -169,9 +184,9 @@ public final class Burst {
         }
     }
 
-    /** Adds a deferred flush, and returns true if no other flush was waiting. */
+    /** Adds a deferred flush, and returns true if the timer must begin to watch this batch. */
     private synchronized boolean add(Flush flush) {
-        boolean first = deferred.isEmpty();
+        boolean first = watched && deferred.isEmpty();
         deferred.add(flush);
         latest = flush;
         if (first) {
@@ -189,7 +204,7 @@ public final class Burst {
         Flush next = oldest.next();
         latest = null;
         oldest.remove();
-        if (deferred.isEmpty()) {
+        if (watched && deferred.isEmpty()) {
             WAITING.remove(this);
         }
         return next;

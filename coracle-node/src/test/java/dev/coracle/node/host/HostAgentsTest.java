@@ -78,6 +78,8 @@ class HostAgentsTest {
             NodeConfig config = NodeConfig.builder()
                     .id(1)
                     .tickNanos(TICK)
+                    .heartbeatTicks(2)
+                    .tickPhase(0)
                     .clock(() -> now)
                     .initialConfiguration(ConfState.ofVoters(voters))
                     .build();
@@ -218,6 +220,40 @@ class HostAgentsTest {
             run();
         }
         assertThat(follower.sent).hasSizeGreaterThan(1);
+    }
+
+    @Test
+    void aFollowerRestsBetweenHeartbeatsAndStillCampaignsInTime() {
+        Group follower = new Group("a", 1L, 2L, 3L);
+        for (int i = 0; i < 10; i++) {
+            now += 2 * TICK;
+            follower.node.inbound().offer(0, new Message.Heartbeat(2, 1, 1, 0, Bytes.EMPTY));
+            run();
+            assertThat(host.loops().restNanos(now)).isEqualTo(3 * TICK);
+        }
+        long heardNanos = now;
+        follower.sent.clear();
+
+        while (follower.sent.isEmpty()) {
+            now += host.loops().restNanos(now);
+            run();
+        }
+        assertThat(follower.sent.get(0)).isInstanceOf(Message.PreVote.class);
+        assertThat(now - heardNanos).isEqualTo(10 * TICK);
+    }
+
+    @Test
+    void leadersRestUntilTheSameHeartbeat() {
+        elect("a");
+        now += TICK;
+        elect("b");
+
+        assertThat(host.loops().restNanos(now)).isEqualTo(TICK);
+        for (int i = 0; i < 3; i++) {
+            now += host.loops().restNanos(now);
+            run();
+            assertThat(host.loops().restNanos(now)).isEqualTo(2 * TICK);
+        }
     }
 
     @Test

@@ -59,6 +59,17 @@ class BurstTest {
     }
 
     @Test
+    void anUnwatchedBatchFlushesOnceAtItsEnd() {
+        AtomicInteger runs = new AtomicInteger();
+        Burst.Flush flush = runs::incrementAndGet;
+        Burst.runUnwatched(2, () -> {
+            assertThat(Burst.defer(flush) && Burst.defer(flush)).isTrue();
+            assertThat(runs).hasValue(0);
+        });
+        assertThat(runs).hasValue(1);
+    }
+
+    @Test
     void aFlushThatHasRunCanBeDeferredAgain() {
         List<CompletableFuture<Boolean>> runs = List.of(new CompletableFuture<>(), new CompletableFuture<>());
         AtomicInteger count = new AtomicInteger();

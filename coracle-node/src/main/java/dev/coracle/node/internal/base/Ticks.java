@@ -12,8 +12,14 @@ public final class Ticks {
     private final long tickNanos;
     private final @Nullable Double phase;
 
+    /** How many ticks a leader may let pass at once. Its heartbeats are then late by less than a fifth of an election timeout. */
+    private final int leaderStride;
+
     /** The most ticks that are counted at once. */
     private int maxDue;
+
+    /** How many ticks may become due before the event loop needs a turn. */
+    private int stride = 1;
 
     /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
     private boolean started;
@@ -28,6 +34,7 @@ public final class Ticks {
         tickNanos = settings.tickNanos;
         maxDue = settings.electionTicks;
         phase = settings.tickPhase;
+        leaderStride = Math.max(1, Math.min(settings.heartbeatTicks, settings.electionTicks / 5));
     }
 
     /** Returns the number of ticks counted so far. */
@@ -61,9 +68,9 @@ public final class Ticks {
         return phase != null;
     }
 
-    /** Returns the time until the next tick is due. */
+    /** Returns the time until the event loop must take its ticks. */
     public long restNanos(long nowNanos) {
-        return started ? Math.max(0, upToNanos + tickNanos - nowNanos) : 0;
+        return started ? Math.max(0, upToNanos + stride * tickNanos - nowNanos) : 0;
     }
 
     /**
@@ -73,6 +80,27 @@ public final class Ticks {
      */
     public void skipMissed() {
         maxDue = 1;
+    }
+
+    /**
+     * Lets a leader that {@linkplain #skipMissed skips missed ticks} rest until its next heartbeat. All leaders with the same
+     * phase choose the same ticks, so their heartbeats share a frame.
+     */
+    public void restAsLeader() {
+        setStride(leaderStride - Math.floorMod(Math.floorDiv(upToNanos, tickNanos), leaderStride));
+    }
+
+    /**
+     * Lets any other node rest until a heartbeat is overdue, so that an idle follower needs no turns but those for its
+     * messages. A turn takes the ticks before the messages, so they count as if each had been taken in time.
+     */
+    public void restAsFollower(long leaderHeardAtTick) {
+        setStride((int) Math.max(1, leaderHeardAtTick + leaderStride + 1 - count));
+    }
+
+    private void setStride(int ticks) {
+        stride = ticks;
+        maxDue = ticks;
     }
 
     /** Counts one tick. */

@@ -72,6 +72,9 @@ import org.jspecify.annotations.Nullable;
  * the order of the writes, and before the core is told of each.
  */
 public final class Loop extends NodeAgent {
+    /** After this time a stopped loop repeats the cleanup, which may have failed on a full heap. */
+    private static final long STOPPED_REST_NANOS = 1_000_000_000;
+
     private final long id;
     private final RaftObserver raftObserver;
     private final StorageObserver observer;
@@ -94,6 +97,7 @@ public final class Loop extends NodeAgent {
     private final LinearizableReads reads;
     private final ReadsAtIndex readsAtIndex;
     private final LeaderLease lease;
+    private final NoVotePromise promise;
 
     private final Health health;
     private final CommitStallDetector commitStalls;
@@ -161,7 +165,7 @@ public final class Loop extends NodeAgent {
         readsAtIndex = new ReadsAtIndex(applier);
 
         lease = new LeaderLease(settings);
-        var promise = new NoVotePromise(settings, core, lease, ticks, hardState.isEmpty());
+        promise = new NoVotePromise(settings, core, lease, ticks, hardState.isEmpty());
         reads = new LinearizableReads(settings, core, nodeState, ticks, lease, applier, random);
 
         health = new Health(settings, store, writes, applier, activity, stateMachine::snapshotFault);
@@ -255,7 +259,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Prepares this loop for a thread that other loops share. When it is late, it skips the missed ticks. After the
+     * Prepares this loop for a thread that other loops share. When it is late, it skips the missed ticks, and
+     * between heartbeats it takes several at once. After the
      * node's stop, the caller must call {@link #closeViews}.
      */
     public void shareThread() {
@@ -278,7 +283,7 @@ public final class Loop extends NodeAgent {
         if (lifecycle.hasStopped()) {
             // A stopped node never sends the messages or proposals that it has delayed for batching, so their timers
             // must not keep the event loop's thread awake.
-            return Long.MAX_VALUE;
+            return ticks.havePhase() ? STOPPED_REST_NANOS : Long.MAX_VALUE;
         }
         long rest = Math.min(
                 outbox.restNanos(nowNanos), Math.min(batchingDelay.restNanos(nowNanos), failover.restNanos(nowNanos)));
@@ -339,6 +344,11 @@ public final class Loop extends NodeAgent {
         readiness.update();
         peers.update();
         nodeState.publish();
+        if (sharesThread && nodeState.isLeader()) {
+            ticks.restAsLeader();
+        } else if (sharesThread) {
+            ticks.restAsFollower(promise.promisedAtTick());
+        }
         return work;
     }
 

@@ -106,6 +106,11 @@ public final class NoVotePromise {
                 : message;
     }
 
+    /** Returns the tick at which this node last heard from its leader, or restarted. */
+    public long promisedAtTick() {
+        return promisedAtTick;
+    }
+
     /** Tells whether a leader's lease may still depend on this node not voting. */
     public boolean isBinding() {
         return lease.isEnabled() && ticks.now() - promisedAtTick < electionTicks;

@@ -239,7 +239,7 @@ public final class InboundStream {
             }
         }
         // The nodes' loops then run as one round, whose replies leave as one frame.
-        Burst.run(batches.size(), () -> batches.forEach(this::offerOrDrop));
+        Burst.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
         call.request(1);
     }
 
