@@ -52,8 +52,8 @@ final class HostBugs {
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
                     "internal/client/GroupRoute.java",
-                    "Failure failure = Calls.leaderFailure(error, target.id);",
-                    "Failure failure = Replies.failure(Failure.Kind.NO_LEADER, Calls.text(error));"),
+                    ": Calls.failure(error, target.id);",
+                    ": Replies.failure(Failure.Kind.NO_LEADER, Calls.text(error));"),
             new Mutant(
                     "a replaced host is removed before its groups have dropped it",
                     "CERTAINTY",
