@@ -130,6 +130,8 @@ final class GroupsRace {
                 hosts.kill(victim);
                 hosts.awaitLeaders((victim + 1) % Node.COUNT, victim + 1);
                 failovers[i] = secondsSince(killedNanos);
+                // The other two JVMs now compile what they have run for the first time.
+                Thread.sleep(SETTLING_TIME.toMillis());
                 long startNanos = System.nanoTime();
                 hosts.restart(victim);
                 hosts.awaitLeaders(victim, 0);
