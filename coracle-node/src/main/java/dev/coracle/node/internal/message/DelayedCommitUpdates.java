@@ -20,11 +20,21 @@ final class DelayedCommitUpdates {
      */
     private static final long WAIT_NANOS = 1_000_000;
 
+    /** The same while a later message is sure to follow. It covers a commit on a host with many busy groups. */
+    private static final long LONG_WAIT_NANOS = 20_000_000;
+
     /** The delayed updates, in the order in which they will be sent. */
     private final List<Message.Append> waiting = new ArrayList<>();
 
-    /** The time at which the delayed updates must be sent. */
-    private long dueNanos;
+    /** The time from which the oldest update has been delayed. */
+    private long sinceNanos;
+
+    private long waitNanos = WAIT_NANOS;
+
+    /** Lengthens the delay, also of the waiting updates, for as long as another append or commit is expected. */
+    void expectMore(boolean expected) {
+        waitNanos = expected ? LONG_WAIT_NANOS : WAIT_NANOS;
+    }
 
     /** Delays the message if it is an append without entries, and returns whether it did. */
     boolean maybeDelay(Message message, long nowNanos) {
@@ -33,7 +43,7 @@ final class DelayedCommitUpdates {
         }
         take(append.to());
         if (waiting.isEmpty()) {
-            dueNanos = nowNanos + WAIT_NANOS;
+            sinceNanos = nowNanos;
         }
         waiting.add(append);
         return true;
@@ -56,6 +66,6 @@ final class DelayedCommitUpdates {
 
     /** Returns the time until the delayed updates must be sent, or {@link Long#MAX_VALUE} if there are none. */
     long restNanos(long nowNanos) {
-        return waiting.isEmpty() ? Long.MAX_VALUE : Math.max(0, dueNanos - nowNanos);
+        return waiting.isEmpty() ? Long.MAX_VALUE : Math.max(0, sinceNanos + waitNanos - nowNanos);
     }
 }

@@ -104,6 +104,11 @@ public final class Outbox {
         }
     }
 
+    /** Lets commit updates wait longer while another append or commit is expected, which would replace them. */
+    public void expectMore(boolean expected) {
+        commitUpdates.expectMore(expected);
+    }
+
     private void sendNote(long to, byte @Nullable [] note) {
         if (note != null) {
             transport.sendNote(group, to, note);

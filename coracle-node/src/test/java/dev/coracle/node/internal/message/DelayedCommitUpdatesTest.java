@@ -41,4 +41,13 @@ class DelayedCommitUpdatesTest {
         assertThat(commitUpdates.takeAny()).isNull();
         assertThat(commitUpdates.restNanos(2 * MILLISECOND)).isEqualTo(Long.MAX_VALUE);
     }
+
+    @Test
+    void anUpdateWaitsLongerOnlyWhileMoreIsExpected() {
+        commitUpdates.maybeDelay(append(2, 5), 0);
+        commitUpdates.expectMore(true);
+        assertThat(commitUpdates.restNanos(5 * MILLISECOND)).isEqualTo(15 * MILLISECOND);
+        commitUpdates.expectMore(false);
+        assertThat(commitUpdates.restNanos(5 * MILLISECOND)).isZero();
+    }
 }
