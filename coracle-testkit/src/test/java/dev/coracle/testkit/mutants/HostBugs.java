@@ -59,7 +59,13 @@ final class HostBugs {
                     "CERTAINTY",
                     "internal/membership/RemoveTask.java",
                     "local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);\n            } else if (lastVoter)",
-                    "reply.done(Done.DONE);\n            } else if (lastVoter)"));
+                    "reply.done(Done.DONE);\n            } else if (lastVoter)"),
+            new Mutant(
+                    "one host swaps the messages of two groups",
+                    "DURABLE_BEFORE_SAID",
+                    "internal/hosted/ReplicaFactory.java",
+                    "row.id(),\n                                    placed.memberId(),",
+                    "placed.host() == 3 && row.id() <= 2 ? 3 - row.id() : row.id(), placed.memberId(),"));
 
     private HostBugs() {}
 }
