@@ -99,3 +99,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost a lock or an election while it held it. Check network and JVM pauses."
+      - alert: CoracleReplicasStopped
+        expr: coracle_groups_stopped > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas of type {{ $labels.type }} have stopped on {{ $labels.instance }}. Run `coracle cluster groups`."
+      - alert: CoracleGroupsWithoutLeader
+        expr: coracle_groups_leaderless > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Groups of type {{ $labels.type }} know no leader on {{ $labels.instance }}. Run `coracle cluster groups`."

@@ -141,3 +141,19 @@ tests:
       - eval_time: 20m
         expr: *firing
         exp_samples: []
+
+  - name: a replica of a host stops, and other groups lose their leaders
+    interval: 1m
+    input_series:
+      - {series: 'coracle_groups_stopped{job="c",instance="a",type="cart"}', values: 0 1 1 1 1 1}
+      - {series: 'coracle_groups_leaderless{job="c",instance="b",type="cart"}', values: 0 9 0 0 3 3}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleReplicasStopped",instance="a"}', value: 1}
+      - eval_time: 5m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleReplicasStopped",instance="a"}', value: 1}
+          - {labels: '{alertname="CoracleGroupsWithoutLeader",instance="b"}', value: 1}
