@@ -198,8 +198,6 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * @param raftServiceHandler answers raftify's requests; null if they are not served
      * @param serverCredentials TLS for those who call, or null
      * @param channelCredentials TLS for those who are called, or null
-     * @param host whether this is the root group of a host, to whose network further groups can be {@linkplain Network#attach
-     *     attached}; its id is then below 2^32. Hosts and single members refuse each other
      */
     public record Binding(
             long id,
@@ -216,49 +214,23 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             CallHandler callHandler,
             @Nullable RaftServiceHandler raftServiceHandler,
             @Nullable ServerCredentials serverCredentials,
-            @Nullable ChannelCredentials channelCredentials,
-            boolean host) {
-        /** The binding of a single member. */
-        public Binding(
-                long id,
-                long clusterId,
-                long incarnation,
-                Dialect dialect,
-                String listenAddress,
-                SnapshotStore snapshots,
-                int maxSnapshotTransfers,
-                long snapshotBytesPerSecond,
-                RandomSource random,
-                Admission admission,
-                TransportListener listener,
-                CallHandler callHandler,
-                @Nullable RaftServiceHandler raftServiceHandler,
-                @Nullable ServerCredentials serverCredentials,
-                @Nullable ChannelCredentials channelCredentials) {
-            this(
-                    id,
-                    clusterId,
-                    incarnation,
-                    dialect,
-                    listenAddress,
-                    snapshots,
-                    maxSnapshotTransfers,
-                    snapshotBytesPerSecond,
-                    random,
-                    admission,
-                    listener,
-                    callHandler,
-                    raftServiceHandler,
-                    serverCredentials,
-                    channelCredentials,
-                    false);
-        }
-    }
+            @Nullable ChannelCredentials channelCredentials) {}
 
     /** What binds and calls. */
     public interface Networks {
         /** Opens the port. Requests are answered from now on, messages are taken once the transport was started. */
         Network bind(Binding binding) throws IOException;
+
+        /**
+         * Like {@link #bind}, for the root group of a host, whose id is below 2^32. Further groups can be {@linkplain
+         * Network#attach attached} to the result. Hosts and single members refuse each other.
+         *
+         * @throws UnsupportedOperationException by default
+         */
+        default Network bindHost(Binding binding) throws IOException {
+            throw new UnsupportedOperationException(
+                    "world: its networks cannot carry a RaftHost; implement World.Networks.bindHost");
+        }
 
         /** Calls in nobody's name. */
         Caller caller(@Nullable ChannelCredentials credentials);

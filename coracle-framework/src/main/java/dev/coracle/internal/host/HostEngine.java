@@ -371,10 +371,9 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
                                 worker,
                                 settings),
                 settings.serverCredentials,
-                settings.channelCredentials,
-                settings.isHost());
+                settings.channelCredentials);
         try {
-            return world.networks().bind(binding);
+            return settings.isHost() ? world.networks().bindHost(binding) : world.networks().bind(binding);
         } catch (IOException e) {
             throw new StartException(
                     StartException.Kind.ADDRESS,

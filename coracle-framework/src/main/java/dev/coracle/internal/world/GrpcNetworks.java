@@ -39,8 +39,17 @@ public final class GrpcNetworks implements World.Networks {
 
     @Override
     public Network bind(World.Binding binding) throws IOException {
+        return bind(binding, false);
+    }
+
+    @Override
+    public Network bindHost(World.Binding binding) throws IOException {
+        return bind(binding, true);
+    }
+
+    private Network bind(World.Binding binding, boolean host) throws IOException {
         GrpcTransportConfig.Builder config = GrpcTransportConfig.builder()
-                .host(binding.host())
+                .host(host)
                 .id(binding.id())
                 .clusterId(binding.clusterId())
                 .incarnation(binding.incarnation())
@@ -53,12 +62,12 @@ public final class GrpcNetworks implements World.Networks {
                 .random(binding.random())
                 .admission(binding.admission())
                 .maxCalls(
-                        binding.host()
+                        host
                                 ? HOST_CALLS
                                 : maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler());
-        if (binding.host()) {
+        if (host) {
             // Hundreds of groups fill the queue for a host that has stopped reading, however little each has under way.
             config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
         }
@@ -69,7 +78,7 @@ public final class GrpcNetworks implements World.Networks {
             config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
         }
         GrpcTransport transport = GrpcTransport.bind(config.build());
-        return new GrpcNetwork(transport, binding.clusterId(), binding.host());
+        return new GrpcNetwork(transport, binding.clusterId(), host);
     }
 
     @Override

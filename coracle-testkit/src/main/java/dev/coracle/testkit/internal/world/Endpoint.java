@@ -68,12 +68,12 @@ final class Endpoint {
     private boolean calledByPeer;
     private boolean closed;
 
-    Endpoint(SimulatedNetwork network, SimProcess process, World.Binding binding, RemoteCalls calls) {
+    Endpoint(SimulatedNetwork network, SimProcess process, World.Binding binding, boolean isHost, RemoteCalls calls) {
         this.network = network;
         this.process = process;
         this.binding = binding;
         this.calls = calls;
-        port = new Wires.Port(process, binding, this::handlerOf);
+        port = new Wires.Port(process, binding, isHost, this::handlerOf);
         root = attach(0, binding.id(), binding.clusterId(), binding.snapshots(), binding.callHandler());
     }
 
@@ -137,7 +137,7 @@ final class Endpoint {
 
     /** Returns the id of the process that runs a member. */
     long peerOf(long memberId) {
-        return binding.host() ? memberId & HOST_BITS : memberId;
+        return port.isHost() ? memberId & HOST_BITS : memberId;
     }
 
     @Nullable
@@ -334,7 +334,7 @@ final class Endpoint {
         Handshake handshake = new Handshake(
                 Handshake.VERSION,
                 binding.clusterId(),
-                binding.host() ? ALL_GROUPS : 0,
+                port.isHost() ? ALL_GROUPS : 0,
                 binding.id(),
                 binding.incarnation(),
                 to,
@@ -380,7 +380,7 @@ final class Endpoint {
             }
             return Verdict.refused(RefusalCode.CLUSTER, "another cluster");
         }
-        if (handshake.group() != (binding.host() ? ALL_GROUPS : 0)) {
+        if (handshake.group() != (port.isHost() ? ALL_GROUPS : 0)) {
             return Verdict.refused(RefusalCode.GROUP, "one is a host, and the other a single member");
         }
         Verdict ofKind = binding.admission().admitKind(handshake.clusterKind());

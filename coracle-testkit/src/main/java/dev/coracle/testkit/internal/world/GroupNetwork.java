@@ -56,7 +56,7 @@ final class GroupNetwork implements Network {
         this.handler = handler;
         this.caller = caller;
         this.isRoot = identity.group == 0;
-        this.isHosted = endpoint.port().binding().host();
+        this.isHosted = endpoint.port().isHost();
     }
 
     Endpoint endpoint() {

@@ -81,7 +81,7 @@ final class RemoteCalls {
 
     /** Hands a request that has arrived to the member's handler. */
     static void serve(Port port, CallRequest request, CallHandler.Responder responder) {
-        long peer = port.binding().host() ? request.from() & Endpoint.HOST_BITS : request.from();
+        long peer = port.isHost() ? request.from() & Endpoint.HOST_BITS : request.from();
         Verdict verdict = port.binding().admission().admitCall(peer, request.kind(), new Connection(null, null));
         if (!verdict.isAccepted()) {
             responder.refuse(verdict.text());

@@ -112,7 +112,12 @@ public final class SimProcess {
                 host.clock(), host.disk().process(), random.split(), new SimulatedThreads(), new World.Networks() {
                     @Override
                     public Network bind(World.Binding binding) {
-                        return network.bind(SimProcess.this, binding);
+                        return network.bind(SimProcess.this, binding, false);
+                    }
+
+                    @Override
+                    public Network bindHost(World.Binding binding) {
+                        return network.bind(SimProcess.this, binding, true);
                     }
 
                     @Override

@@ -261,7 +261,7 @@ public final class SimulatedNetwork {
         forEachLink(link -> link.cut = false);
     }
 
-    Network bind(SimProcess process, World.Binding binding) {
+    Network bind(SimProcess process, World.Binding binding, boolean isHost) {
         calls.forgetEndedCallers();
         if (binding.dialect() != Dialect.NATIVE) {
             throw new IllegalArgumentException(
@@ -270,7 +270,7 @@ public final class SimulatedNetwork {
         // Fail the calls that still wait for an earlier process at this address. A real host also resets such stale
         // connections when it comes back after a power cut.
         calls.breakAll((from, to) -> to.equals(process.host().address()));
-        Endpoint endpoint = new Endpoint(this, process, binding, calls);
+        Endpoint endpoint = new Endpoint(this, process, binding, isHost, calls);
         endpoints.put(process.host().address(), endpoint);
         return endpoint.root();
     }
