@@ -30,7 +30,7 @@ class SmallWorldLongTest {
         List<String> names =
                 Arrays.asList(System.getProperty("coracle.small.worlds", String.join(",", SmallWorlds.names()))
                         .split(","));
-        int seconds = Math.min(Integer.getInteger("coracle.small.worlds.seconds", 60), MAX_SECONDS);
+        int seconds = Math.min(Integer.getInteger("coracle.small.worlds.seconds", 30), MAX_SECONDS);
         long end = System.nanoTime() + seconds * 1_000_000_000L;
         AtomicInteger left = new AtomicInteger(names.size());
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);

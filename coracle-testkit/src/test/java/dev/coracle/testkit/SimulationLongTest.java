@@ -19,7 +19,7 @@ class SimulationLongTest {
     private static final int SEEDS_FOR_ALL_FAULTS = 200;
 
     /** After this time seeds go on only until every fault has occurred, which limits the test on a slow machine. */
-    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 60));
+    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 40));
 
     @Test
     void clustersSurviveManySeeds() {

@@ -373,7 +373,9 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
                 settings.serverCredentials,
                 settings.channelCredentials);
         try {
-            return settings.isHost() ? world.networks().bindHost(binding) : world.networks().bind(binding);
+            return settings.isHost()
+                    ? world.networks().bindHost(binding)
+                    : world.networks().bind(binding);
         } catch (IOException e) {
             throw new StartException(
                     StartException.Kind.ADDRESS,

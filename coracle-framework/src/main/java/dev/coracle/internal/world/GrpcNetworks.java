@@ -61,10 +61,7 @@ public final class GrpcNetworks implements World.Networks {
                 .snapshotBytesPerSecond(binding.snapshotBytesPerSecond())
                 .random(binding.random())
                 .admission(binding.admission())
-                .maxCalls(
-                        host
-                                ? HOST_CALLS
-                                : maxCalls(binding.admission().clusterKind()))
+                .maxCalls(host ? HOST_CALLS : maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler());
         if (host) {

@@ -333,7 +333,8 @@ public final class Loop extends NodeAgent {
         // Wake the state machine's thread first, so that it works while the messages are being sent.
         applier.feed();
         // Behind other loops a commit takes longer than the usual delay of its announcement.
-        outbox.expectMore(sharesThread && proposals.size() + openRequests.waiting().size() > 0);
+        outbox.expectMore(
+                sharesThread && proposals.size() + openRequests.waiting().size() > 0);
         if (outbox.restNanos(nowNanos) == 0) {
             outbox.sendCommitUpdates();
         }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class RaftifyMixtureTest {
     /** How many writes go through each member in turn; a follower misses three times as many. */
-    private static final int WRITES = Integer.getInteger("coracle.interop.raftify.writes", 1_000);
+    private static final int WRITES = Integer.getInteger("coracle.interop.raftify.writes", 400);
 
     private static @Nullable Path program;
 

@@ -12,7 +12,8 @@ interface Wires {
      *
      * @param handlers finds the handler of the group that has a cluster id, or null
      */
-    record Port(SimProcess process, World.Binding binding, boolean isHost, LongFunction<@Nullable CallHandler> handlers) {}
+    record Port(
+            SimProcess process, World.Binding binding, boolean isHost, LongFunction<@Nullable CallHandler> handlers) {}
 
     /** The open port at an address, or null. */
     @Nullable
