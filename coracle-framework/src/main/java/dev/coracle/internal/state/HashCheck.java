@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects members that applied different entries. With each heartbeat the leader sends a <em>claim</em>: the end of its
+ * Detects members that applied different entries. With its heartbeats the leader sends a <em>claim</em>: the end of its
  * {@link HashChain}, and the index up to which a majority has confirmed its hashes. A follower replies with a
  * <em>report</em>: its own hash at the latest claimed index it has reached. Both concern committed entries, so they
  * stay valid across leader changes.

@@ -12,7 +12,7 @@ public final class Ticks {
     private final long tickNanos;
     private final @Nullable Double phase;
 
-    /** How many ticks a leader may let pass at once. Its heartbeats are then late by less than a fifth of an election timeout. */
+    /** How many ticks a leader takes at once. With two, a heartbeat may be one tick late, so the timeout must allow for that. */
     private final int leaderStride;
 
     /** The most ticks that are counted at once. */
@@ -34,7 +34,8 @@ public final class Ticks {
         tickNanos = settings.tickNanos;
         maxDue = settings.electionTicks;
         phase = settings.tickPhase;
-        leaderStride = Math.max(1, Math.min(settings.heartbeatTicks, settings.electionTicks / 5));
+        leaderStride =
+                settings.heartbeatTicks % 2 == 0 && settings.electionTicks >= 2 * settings.heartbeatTicks ? 2 : 1;
     }
 
     /** Returns the number of ticks counted so far. */

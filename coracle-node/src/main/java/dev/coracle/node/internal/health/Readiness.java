@@ -25,7 +25,7 @@ public final class Readiness {
      * Whether this node can be assumed to know the leader's commit index. Until then, a follower cannot tell how far
      * behind it is. Set when an append arrives, because appends carry the commit index. Also set once the leader has
      * been heard in two different ticks, because the leader sends its commit index in a separate message along with
-     * each heartbeat.
+     * each heartbeat. It may omit that message only for a follower that has applied as much as the leader.
      */
     private boolean knowsLeaderCommit;
 
