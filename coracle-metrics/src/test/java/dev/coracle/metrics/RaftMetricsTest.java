@@ -192,8 +192,8 @@ class RaftMetricsTest {
         expressions.forEach(expression -> METRIC.matcher(expression)
                 .results()
                 .forEach(found -> asked.add(found.group().replaceFirst("_(bucket|sum)$", ""))));
-        // StoreMetricsTest looks for those of the store.
-        asked.removeIf(name -> name.startsWith("coracle_store_"));
+        // Other tests look for those of the store and of hosts.
+        asked.removeIf(name -> name.startsWith("coracle_store_") || name.startsWith("coracle_groups_"));
         assertThat(asked).hasSizeGreaterThan(20);
         assertThat(scrape(cluster.any()).names()).containsAll(asked);
     }

@@ -63,7 +63,8 @@ class BurstTest {
         AtomicInteger runs = new AtomicInteger();
         Burst.Flush flush = runs::incrementAndGet;
         Burst.runUnwatched(2, () -> {
-            assertThat(Burst.defer(flush) && Burst.defer(flush)).isTrue();
+            assertThat(Burst.defer(flush)).isTrue();
+            assertThat(Burst.defer(flush)).isTrue();
             assertThat(runs).hasValue(0);
         });
         assertThat(runs).hasValue(1);
