@@ -23,7 +23,7 @@ public interface Network extends Caller {
     default void tellStarts(List<Long> starts) {}
 
     /**
-     * Adds a group to the network of a {@linkplain World.Binding#host host}, and returns the network of its member here. That
+     * Adds a group to the network of a {@linkplain World.Networks#bindHost host}, and returns the network of its member here. That
      * member addresses its transport and its snapshots as group 0. It reaches another member at the host whose id is the lower
      * half of the member's id, so its transport ignores {@code setPeer} and {@code removePeer}. Its requests carry its member
      * id and, unless they name another, its cluster id. Closing its transport ends its messages and snapshots. Closing the
