@@ -130,10 +130,11 @@ class RaftRsClusterTest {
                 changes.add(RaftRsConfChangeCodec.INSTANCE.decodeV2(entry.data()));
             }
         }
-        // The second of two voters comes and goes as a learner.
+        // The second of two voters comes and goes as a learner. A joiner that gets no answer in time repeats its
+        // change.
         assertThat(changes)
                 .extracting(ConfChangeV2::changes)
-                .containsExactly(
+                .containsSubsequence(
                         List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 2)),
                         List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 2)),
                         List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 2)),

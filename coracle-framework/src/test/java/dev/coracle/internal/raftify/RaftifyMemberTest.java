@@ -345,12 +345,11 @@ class RaftifyMemberTest {
 
     @Test
     void commandsThatNoLeaderTakesAreToldAsSuch() throws Exception {
-        cluster.with(builder -> builder.requestTimeout(Duration.ofSeconds(2)));
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("b", one);
         two.propose("a").join();
         one.close();
-        assertThatThrownBy(() -> two.propose("b").join())
+        assertThatThrownBy(() -> two.propose("b", Duration.ofSeconds(2)).join())
                 .isInstanceOf(CompletionException.class)
                 .cause()
                 .isInstanceOf(RaftException.class);
