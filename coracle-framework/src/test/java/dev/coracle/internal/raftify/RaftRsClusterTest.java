@@ -130,15 +130,14 @@ class RaftRsClusterTest {
                 changes.add(RaftRsConfChangeCodec.INSTANCE.decodeV2(entry.data()));
             }
         }
-        // The second of two voters comes and goes as a learner. A joiner that gets no answer in time repeats its
-        // change.
-        assertThat(changes)
-                .extracting(ConfChangeV2::changes)
-                .containsSubsequence(
-                        List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 2)),
-                        List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 2)),
-                        List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 2)),
-                        List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 2)));
+        assertThat(changes).allMatch(change -> change.changes().size() == 1);
+        List<ConfChangeSingle> steps =
+                changes.stream().map(change -> change.changes().get(0)).toList();
+        assertThat(steps).allMatch(step -> step.nodeId() == 2);
+        // The second of two voters comes and goes as a learner. Only its request to join may be repeated, even late.
+        assertThat(String.join(
+                        " ", steps.stream().map(step -> step.type().name()).toList()))
+                .matches("(ADD_LEARNER_NODE )+(ADD_NODE )+ADD_LEARNER_NODE REMOVE_NODE( ADD_LEARNER_NODE)*");
         for (ConfChangeV2 change : changes) {
             // One for each change, removals too.
             assertThat(Bincode.decodeAddresses(change.context().array()))

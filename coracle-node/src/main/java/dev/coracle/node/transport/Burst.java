@@ -73,8 +73,7 @@ public final class Burst {
     private static volatile boolean busy;
 
     // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. A watched batch is in
-    // the
-    // WAITING set if and only if it has such flushes.
+    // the WAITING set if and only if it has such flushes.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** The number of timer ticks since the oldest waiting flush was deferred. */

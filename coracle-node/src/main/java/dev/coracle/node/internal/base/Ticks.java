@@ -75,17 +75,8 @@ public final class Ticks {
     }
 
     /**
-     * Makes up for no missed tick from now on, for an event loop that waits behind those of other nodes. On an overloaded
-     * host, time then slows down. Otherwise late leaders would send extra heartbeats and late followers would campaign, which
-     * would add to the load. Slow ticks are safe, because a leader's lease ends by the clock.
-     */
-    public void skipMissed() {
-        maxDue = 1;
-    }
-
-    /**
-     * Lets a leader that {@linkplain #skipMissed skips missed ticks} rest until its next heartbeat. All leaders with the same
-     * phase choose the same ticks, so their heartbeats share a frame.
+     * Lets a leader whose thread is shared rest until its next heartbeat. All leaders with the same phase choose the same
+     * ticks, so their heartbeats share a frame.
      */
     public void restAsLeader() {
         setStride(leaderStride - Math.floorMod(Math.floorDiv(upToNanos, tickNanos), leaderStride));
@@ -99,6 +90,11 @@ public final class Ticks {
         setStride((int) Math.max(1, leaderHeardAtTick + leaderStride + 1 - count));
     }
 
+    /**
+     * Ticks that are missed beyond the stride are skipped. On an overloaded host, time then slows down. Otherwise late leaders
+     * would send extra heartbeats and late followers would campaign, which would add to the load. Slow ticks are safe, because a
+     * leader's lease ends by the clock.
+     */
     private void setStride(int ticks) {
         stride = ticks;
         maxDue = ticks;

@@ -260,12 +260,10 @@ public final class Loop extends NodeAgent {
 
     /**
      * Prepares this loop for a thread that other loops share. When it is late, it skips the missed ticks, and
-     * between heartbeats it takes several at once. After the
-     * node's stop, the caller must call {@link #closeViews}.
+     * between heartbeats it takes several at once. After the node's stop, the caller must call {@link #closeViews}.
      */
     public void shareThread() {
         sharesThread = true;
-        ticks.skipMissed();
     }
 
     /** Tells whether {@link #restNanos} covers the ticks. Otherwise the loop needs a turn every half tick. */
