@@ -115,7 +115,10 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return with(builder -> builder.maxEntryBytes(value));
     }
 
-    /** After how many entries a snapshot is taken, as {@link RaftBuilder#snapshotEntries}. Default 5,000 on the heap. */
+    /**
+     * After how many entries a snapshot is taken, as {@link RaftBuilder#snapshotEntries}. For a state on the heap, the default
+     * falls to 5,000 once the last snapshot is a second old.
+     */
     public GroupType<C, R, S> snapshotEntries(long value) {
         return with(builder -> builder.snapshotEntries(value));
     }

@@ -26,9 +26,6 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
         Settings<C, R, S> template,
         List<Function<String, ? extends RaftListener>> listeners,
         boolean ownApplier) {
-    /** Lower than a single member's default, since the logs of all groups share one disk. */
-    private static final long SNAPSHOT_ENTRIES = 5_000;
-
     /** A replica's machine, and the service that it belongs to with that service's check of commands. */
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
 
@@ -43,9 +40,6 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
                 template.commandCheck.accept(command);
                 created.check().accept(command);
             };
-        }
-        if (replica.snapshotEntries == 0 && !replica.isOnDisk()) {
-            replica.snapshotEntries = SNAPSHOT_ENTRIES;
         }
         for (Function<String, ? extends RaftListener> listener : listeners) {
             replica.listeners.add(

@@ -18,7 +18,17 @@ public final class SnapshotSchedule {
      */
     static final long SMALL_BYTES = 4 << 20;
 
+    /** The logs of a host's groups share one disk and are replayed together, so by default they are kept shorter. */
+    private static final long HOSTED_ENTRIES = 5_000;
+
+    /** The lower limit counts only after this time. A busy group would otherwise write dozens of snapshots a second. */
+    private static final long HOSTED_PAUSE_NANOS = 1_000_000_000;
+
     private final long everyEntries;
+
+    /** The limit that replaces {@link #everyEntries} once {@link #HOSTED_PAUSE_NANOS} have passed since a snapshot. */
+    private final long entriesAfterPause;
+
     private final long everyBytes;
     private final long everyNanos;
     private final int growthPercent;
@@ -74,6 +84,8 @@ public final class SnapshotSchedule {
 
     public SnapshotSchedule(NodeSettings settings, SnapshotMetadata recovered) {
         everyEntries = settings.snapshotEntries;
+        boolean hostedDefault = settings.budgets != null && !settings.snapshotEntriesGiven && !settings.checkpoints;
+        entriesAfterPause = hostedDefault ? HOSTED_ENTRIES : everyEntries;
         everyBytes = settings.snapshotBytes;
         everyNanos = settings.snapshotIntervalNanos;
         growthPercent = settings.snapshotGrowthPercent;
@@ -109,7 +121,8 @@ public final class SnapshotSchedule {
         }
         boolean wanted = demanded || obsolete;
         boolean intervalElapsed = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
-        boolean limitReached = (entriesSince >= everyEntries && (exactEntries || hasGrown()))
+        long entries = nowNanos - sinceNanos < HOSTED_PAUSE_NANOS ? everyEntries : entriesAfterPause;
+        boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
                 || (bytesSince >= everyBytes && (exactBytes || hasGrown()));
         return !underWay && (wanted || intervalElapsed || limitReached);
     }

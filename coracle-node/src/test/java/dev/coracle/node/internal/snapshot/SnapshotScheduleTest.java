@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.NodeConfigs;
+import dev.coracle.node.SharedLimits;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 import org.junit.jupiter.api.Test;
@@ -56,12 +57,34 @@ class SnapshotScheduleTest {
         assertThat(entriesUntilDue(NodeConfig.builder())).isEqualTo(500_000);
     }
 
+    @Test
+    void aHostedGroupKeepsItsLogShortUnlessItIsBusyOrLarge() {
+        assertThat(entriesUntilDue(hosted(), 0, 1_000_000)).isEqualTo(5_000);
+        assertThat(entriesUntilDue(hosted(), 0, 100_000)).isEqualTo(10_000);
+        assertThat(entriesUntilDue(hosted(), 0, 1_000)).isEqualTo(50_000);
+        assertThat(entriesUntilDue(hosted(), 40_000_000, 1_000_000)).isEqualTo(20_000);
+
+        assertThat(entriesUntilDue(hosted().snapshotEntries(100), 0, 1_000)).isEqualTo(100);
+        assertThat(entriesUntilDue(hosted().snapshotEntries(9_000), 0, 1_000_000))
+                .isEqualTo(9_000);
+        assertThat(entriesUntilDue(hosted().checkpoints(true), 0, 1_000_000)).isGreaterThan(50_000);
+        assertThat(entriesUntilDue(NodeConfig.builder(), 0, 1_000_000)).isEqualTo(50_000);
+    }
+
+    private static NodeConfig.Builder hosted() {
+        return NodeConfig.builder().sharedLimits(new SharedLimits(0, 1 << 20));
+    }
+
     private static int entriesUntilDue(NodeConfig.Builder config) {
+        return entriesUntilDue(config, 1_000_000L * ENTRY_BYTES, 0);
+    }
+
+    private static int entriesUntilDue(NodeConfig.Builder config, long stateBytes, long nanosPerEntry) {
         SnapshotSchedule schedule =
                 new SnapshotSchedule(NodeConfigs.settingsOf(config.id(1).build()), SnapshotMetadata.EMPTY);
-        schedule.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), 1_000_000L * ENTRY_BYTES);
+        schedule.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), stateBytes);
         int entries = 0;
-        for (; !schedule.isDue(0); entries++) {
+        for (; !schedule.isDue(entries * nanosPerEntry); entries++) {
             schedule.count(ENTRY_BYTES);
         }
         return entries;
