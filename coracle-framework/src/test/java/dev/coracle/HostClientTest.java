@@ -14,6 +14,7 @@ import dev.coracle.internal.state.Envelope;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,22 +120,14 @@ class HostClientTest {
     @Tag("long")
     void aReplicaRelaysToALeaderThatOnlyTheClientCannotReach() throws Exception {
         hosts.startThree(host -> host.group("orders", SUM));
-        World real = World.real();
         Set<String> cut = ConcurrentHashMap.newKeySet();
         List<byte[]> queries = new CopyOnWriteArrayList<>();
-        World.Networks networks = new World.Networks() {
-            @Override
-            public Network bind(World.Binding binding) {
-                throw new UnsupportedOperationException("a client has no port");
+        HostClient client = openWith((address, kind, request) -> {
+            if (kind == CallKind.QUERY) {
+                queries.add(request);
             }
-
-            @Override
-            public Caller caller(ChannelCredentials credentials) {
-                return cutOff(real.networks().caller(credentials), cut, queries);
-            }
-        };
-        HostClient client =
-                open(builder().open(new World(real.clock(), real.disk(), real.random(), real.threads(), networks)));
+            return cut.contains(address) ? new CallException(CallException.Kind.UNREACHABLE, false, "cut off") : null;
+        });
         RaftClient<Long, Long> orders = client.client("orders", SUM);
         ClientSession<Long, Long> session = orders.openSession().join();
         assertThat(orders.query(0L).join()).isZero();
@@ -150,7 +143,43 @@ class HostClientTest {
                 .isEqualTo(hosts.get(1).status("orders").orElseThrow().leader());
     }
 
-    private static Caller cutOff(Caller network, Set<String> addresses, List<byte[]> queries) {
+    @Test
+    void anOlderSingleMemberThatDoesNotKnowTheCallsOfHostsIsExplained() throws Exception {
+        // A release without kinds of clusters lets any client in, as this host does, and refuses only the calls.
+        hosts.start(1, hosts.alone(1));
+        Set<Integer> unknown = Set.of(CallKind.HOST_STATUS, CallKind.BALANCE_LEADERS, CallKind.CATALOGUE);
+        HostClient client = openWith((address, kind, request) -> unknown.contains(kind)
+                ? new CallException(CallException.Kind.REFUSED, false, "request of kind " + kind + ": not known here")
+                : null);
+
+        String explanation = "a single member listens there, not a RaftHost";
+        assertThatThrownBy(client.status()::join).hasMessageContaining(explanation);
+        assertThatThrownBy(client.balanceLeaders()::join).hasMessageContaining(explanation);
+        assertThatThrownBy(() -> client.backup(OutputStream.nullOutputStream())).hasMessageContaining(explanation);
+    }
+
+    private interface CallFaults {
+        /** Returns the failure of a call, or null to send it. */
+        CallException failureOf(String address, int kind, byte[] request);
+    }
+
+    private HostClient openWith(CallFaults faults) {
+        World real = World.real();
+        World.Networks networks = new World.Networks() {
+            @Override
+            public Network bind(World.Binding binding) {
+                throw new UnsupportedOperationException("a client has no port");
+            }
+
+            @Override
+            public Caller caller(ChannelCredentials credentials) {
+                return faulty(real.networks().caller(credentials), faults);
+            }
+        };
+        return open(builder().open(new World(real.clock(), real.disk(), real.random(), real.threads(), networks)));
+    }
+
+    private static Caller faulty(Caller network, CallFaults faults) {
         return new Caller() {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
@@ -160,12 +189,9 @@ class HostClientTest {
             @Override
             public CompletableFuture<byte[]> call(
                     long clusterId, String address, int kind, byte[] request, Duration timeout) {
-                if (kind == CallKind.QUERY) {
-                    queries.add(request);
-                }
-                return addresses.contains(address)
-                        ? CompletableFuture.failedFuture(
-                                new CallException(CallException.Kind.UNREACHABLE, false, "cut off"))
+                CallException failure = faults.failureOf(address, kind, request);
+                return failure != null
+                        ? CompletableFuture.failedFuture(failure)
                         : network.call(clusterId, address, kind, request, timeout);
             }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Hosts.Sum;
+import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes and failures in clusters of real hosts. */
 @Tag("long")
@@ -211,6 +214,46 @@ class RaftHostLongTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aQueryThatHangsStaysAtOneReplicaAndThoseBehindItMoveOn(boolean fromOutside) throws Exception {
+        CompletableFuture<Long> release = new CompletableFuture<>();
+        AtomicInteger hangs = new AtomicInteger();
+        GroupType<Long, Long, Sum> hanging = GroupType.of(
+                "sum",
+                group -> new Sum() {
+                    @Override
+                    public Long query(Long question) {
+                        if (question == 0) {
+                            return total;
+                        }
+                        hangs.incrementAndGet();
+                        return release.join();
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        hosts.startThree(builder -> builder.group("orders", hanging));
+        try (HostClient outside = HostClient.builder()
+                .addresses(hosts.address(1))
+                .requestTimeout(PATIENCE)
+                .open()) {
+            RaftClient<Long, Long> orders =
+                    fromOutside ? outside.client("orders", SUM) : hosts.get(1).client("orders", SUM);
+            orders.propose(4L).join();
+            CompletableFuture<Long> harmful = orders.query(1L);
+            Cluster.until("the query hangs", () -> hangs.get() > 0);
+
+            assertThat(orders.query(0L).join()).isEqualTo(4);
+            assertThat(orders.propose(1L).join()).isEqualTo(5);
+
+            assertThat(hangs).hasValue(1);
+            assertThat(harmful).isNotCompleted();
+        } finally {
+            release.complete(0L);
+        }
+    }
+
     @Test
     void aFailureOfTheSharedLogStopsTheHostWithAllReplicas() throws Exception {
         RaftHost host = hosts.start(1, hosts.alone(1).segmentBytes(64 << 10).shards("carts", SUM, 2));
@@ -222,6 +265,7 @@ class RaftHostLongTest {
         }
 
         assertThat(host.stopped().join().kind()).isEqualTo(StopReason.Kind.FAILED);
+        assertThat(host.stopped().join().cause()).isInstanceOf(StorageException.class);
         assertThat(idle.stopped()).isDone();
         assertThat(host.status().stopped()).isEqualTo(2);
     }
