@@ -65,14 +65,16 @@ final class EntryFiles {
     /**
      * Appends entries durably, and returns the group's files as they are then.
      *
+     * @param released the index up to which the group needs no entries; each file ends behind it
      * @param entries consecutive entries behind those of {@code files}
      */
-    List<EntryFile> append(long key, List<EntryFile> files, List<Entry> entries) throws GroupStorageException {
+    List<EntryFile> append(long key, List<EntryFile> files, long released, List<Entry> entries)
+            throws GroupStorageException {
         List<EntryFile> result = new ArrayList<>(files);
         for (int done = 0; done < entries.size(); ) {
             long index = entries.get(done).index();
             List<EntryFile.Span> spans = new ArrayList<>();
-            if (!result.isEmpty() && result.get(result.size() - 1).length() < fileBytes) {
+            if (!result.isEmpty() && mayContinue(result.get(result.size() - 1), released)) {
                 spans.addAll(result.remove(result.size() - 1).spans());
             }
             Path path = pathOf(key, spans.isEmpty() ? index : spans.get(0).first());
@@ -84,6 +86,11 @@ final class EntryFiles {
             result.add(new EntryFile(spans));
         }
         return result;
+    }
+
+    /** Only whole files are deleted, so a file that goes on growing would keep its released entries. */
+    private boolean mayContinue(EntryFile file, long released) {
+        return file.length() < fileBytes && file.spanOf(released + 1).start() <= fileBytes / 32;
     }
 
     /** Appends entries until the file is full, adds them to {@code spans}, and returns their number. */

@@ -234,7 +234,7 @@ final class SharedHousekeeping implements Agent {
             throw new IOException("the disk has no room for " + bytes + " bytes of entries");
         }
         try {
-            List<EntryFile> written = files.append(group.key(), chain.files(), committed);
+            List<EntryFile> written = files.append(group.key(), chain.files(), chain.baseIndex(), committed);
             chain.adopt(written);
             group.adopt(written);
             unwritable.remove(group.key());

@@ -8,7 +8,8 @@ import dev.coracle.wal.WalOptions;
  * @param journal how the journal is written
  * @param summaryBytes housekeeping writes a summary when the journal has grown by this much, and
  *     {@link SharedLogStore#makeRoom} refuses at twice as much. Each record also counts for its overhead on the heap.
- * @param fileBytes a group's next entry begins a new file when the last one has reached this length
+ * @param fileBytes a group's next entry begins a new file when the last one has reached this length, or a
+ *     thirty-second of this length is released
  * @param minFilingBytes a group's committed entries stay in the summary while they are smaller than this together
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {

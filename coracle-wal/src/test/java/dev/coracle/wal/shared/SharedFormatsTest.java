@@ -80,7 +80,7 @@ final class SharedFormatsTest {
         SharedFixture log = new SharedFixture(SharedFixture.TINY);
         EntryFiles files = new EntryFiles(log.disk, new HostLayout(SharedFixture.ROOT), 2_000);
         List<Entry> written = entries(1, 1, 3, 5);
-        EntryFile.Span span = files.append(KEY, List.of(), written).get(0).spanOf(1);
+        EntryFile.Span span = files.append(KEY, List.of(), 0, written).get(0).spanOf(1);
         byte[] sound = Objects.requireNonNull(log.sim.durableBytes(files.pathOf(KEY, 1), 0, 2_000));
 
         fuzz(

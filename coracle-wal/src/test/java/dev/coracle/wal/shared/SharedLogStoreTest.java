@@ -84,6 +84,27 @@ final class SharedLogStoreTest {
     }
 
     @Test
+    void aFileThatIsLargelyReleasedIsNotContinuedAndIsSoonDeleted() throws StorageException, IOException {
+        SharedFixture large = new SharedFixture(new SharedLogOptions(SharedFixture.JOURNAL, 4_000, 8 << 20, 300));
+        SharedLogStore store = large.open();
+        for (int round = 0; round < 100; round++) {
+            large.summarize(store, GROUP);
+        }
+        for (long index : new long[] {990, 1_005}) {
+            assertThat(large.disk.exists(large.fileOf(GROUP, 1))).isTrue();
+            large.save(GROUP, snapshot(index, 1));
+            store.appendSnapshot(GROUP, snapshot(index, 1));
+            store.sync();
+            store.release(GROUP, index);
+            large.summarize(store, GROUP);
+        }
+
+        assertThat(large.disk.exists(large.fileOf(GROUP, 1))).isFalse();
+        large.cutPower();
+        assertHolds(large.open(), GROUP, entries(1, 1_006, 1_020, 400));
+    }
+
+    @Test
     void recoveringAgainMakesItsResultDurable() throws StorageException {
         SharedLogStore store = log.open();
         store.append(GROUP, state(1, 1, 1), entries(1, 1, 2, 10));
