@@ -123,7 +123,10 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return with(builder -> builder.snapshotEntries(value));
     }
 
-    /** After how many bytes of entries a snapshot is taken, as {@link RaftBuilder#snapshotBytes}. */
+    /**
+     * After how many bytes of entries a snapshot is taken, as {@link RaftBuilder#snapshotBytes}. The default falls to 1/512 of
+     * the disk's free space if that is less, so that the logs of all groups fit.
+     */
     public GroupType<C, R, S> snapshotBytes(long value) {
         return with(builder -> builder.snapshotBytes(value));
     }

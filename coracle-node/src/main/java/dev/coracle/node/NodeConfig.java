@@ -360,7 +360,8 @@ public final class NodeConfig implements Cloneable {
          * Makes the node draw on limits that it shares with the nodes of other groups, in addition to its own limits. It
          * then also keeps entries for lagging followers in at most a quarter of the log's remaining room. Unless
          * {@link #snapshotEntries} or {@link #checkpoints} is set, it takes a snapshot after only 5,000 entries if the last
-         * one is a second old. By default a node shares nothing.
+         * one is a second old. The default of {@link #snapshotBytes} falls to 1/512 of the log's remaining room. By
+         * default a node shares nothing.
          */
         public Builder sharedLimits(SharedLimits value) {
             settings.budgets = value.budgets;

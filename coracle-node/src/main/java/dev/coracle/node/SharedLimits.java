@@ -5,7 +5,7 @@ import dev.coracle.node.transport.ByteBudget;
 
 /**
  * The limits that the nodes of many groups in one process share; see {@link NodeConfig.Builder#sharedLimits}. They cover
- * unfinished requests, received messages, entries that wait for the disk, a follower or the state machine, and the
+ * unfinished requests, received messages, entries that wait for the disk, a majority, a follower or the state machine, and the
  * caches of the logs. One node gets at most a quarter of each. Thread-safe.
  */
 public final class SharedLimits {
@@ -31,6 +31,8 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
+                // As large as the budget of requests, so it refuses only after requests have timed out.
+                new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32));

@@ -23,11 +23,18 @@ class SharedLimitsTest {
 
     private List<ByteBudget> budgets(int host) {
         Budgets all = hosts.limits.get(host - 1).budgets;
-        return List.of(all.requests(), all.incoming(), all.proposed(), all.cache(), all.applying(), all.catchUp());
+        return List.of(
+                all.requests(),
+                all.incoming(),
+                all.proposed(),
+                all.uncommitted(),
+                all.cache(),
+                all.applying(),
+                all.catchUp());
     }
 
     private void assertEmpty(int host) {
-        assertThat(budgets(host).stream().map(ByteBudget::used).toList()).isEqualTo(List.of(0L, 0L, 0L, 0L, 0L, 0L));
+        assertThat(budgets(host).stream().map(ByteBudget::used).toList()).containsOnly(0L);
     }
 
     private void assertBounded() {
@@ -105,6 +112,32 @@ class SharedLimitsTest {
 
         assertThat(outcome.done).as(String.valueOf(outcome.failure)).isTrue();
         hosts.unblock();
+        assertSettled();
+    }
+
+    @Test
+    void leadersWithoutAMajorityOfDisksStopAppendingUntilTheirEntriesAreCommitted() {
+        hosts.hangs = worker -> worker.host > 1 && worker.agent.name().equals("storage");
+        flood(4, 25);
+
+        Hosts.Outcome<?> refused = hosts.propose(0, LARGEST);
+        hosts.run(MOMENT_NANOS);
+
+        assertThat(refused.failure.kind()).isEqualTo(Failure.Kind.OVERLOADED);
+        assertThat(refused.failure.text()).contains("wait for a majority");
+        hosts.hangs = worker -> false;
+        assertSettled();
+    }
+
+    @Test
+    void entriesThatAnotherLeaderReplacesReturnTheirRoom() {
+        hosts.cutOff.add(1L);
+        flood(2, 2);
+        hosts.run(5 * SECOND_NANOS);
+        assertThat(hosts.limits.get(0).budgets.uncommitted().used()).isGreaterThan(2L * LARGEST_BYTES);
+
+        hosts.cutOff.clear();
+
         assertSettled();
     }
 

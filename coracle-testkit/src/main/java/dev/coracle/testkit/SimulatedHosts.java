@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.member.StoreService;
 import dev.coracle.store.internal.wire.Wire;
@@ -147,6 +148,10 @@ public final class SimulatedHosts implements AutoCloseable {
     /** Lets simulated time pass until a condition holds or {@code atMost} has passed. Returns whether the condition holds. */
     public boolean runUntil(BooleanSupplier condition, Duration atMost) {
         return processes.runUntil(condition, atMost);
+    }
+
+    SimDisk disk(int host) {
+        return processes.host(host).disk();
     }
 
     /** Kills all processes and removes the temporary directories of state machines on disk. */

@@ -7,8 +7,12 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
+import dev.coracle.StateMachine;
+import dev.coracle.ValueStateMachine;
+import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.application.RegisterMachine;
+import dev.coracle.wal.WalOptions;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -66,6 +70,45 @@ class SimulatedHostsTest {
 
             assertThat(hosts.openStore((leader + 1) % 3).counter("visits").add(3))
                     .isEqualTo(5);
+        }
+    }
+
+    @Test
+    void theLogsOfManyGroupsShrinkBeforeTheyFillTheDisk() {
+        GroupType<byte[], Long, StateMachine<byte[], Long>> type = GroupType.of(
+                "count",
+                name -> new ValueStateMachine<byte[], Long, Long>(
+                        0L, Codec.int64(), (count, command) -> new ValueStateMachine.Next<>(count + 1, count + 1)),
+                Codec.bytes(),
+                Codec.int64());
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 1, builder -> builder.segmentBytes(256 << 10))) {
+            hosts.shards("carts", type, 8, Codec.bytes(), Codec.int64());
+            start(hosts, 0);
+            Shards<byte[], Long> carts = hosts.host(0).shards("carts", type);
+            SimDisk disk = hosts.disk(0);
+            writeMebibytes(hosts, carts, 8);
+            hosts.host(0).replica("carts/0", type).orElseThrow().snapshot().join();
+            assertThat(disk.usedBytes()).isGreaterThan(8 << 20);
+
+            // Another program takes all but 2 MiB. The idle groups give their entries up, with or without a recent
+            // snapshot.
+            disk.setCapacity(disk.usedBytes() + WalOptions.DEFAULTS.lowSpaceBytes() + (2 << 20));
+            hosts.run(Duration.ofSeconds(3));
+            assertThat(disk.usedBytes()).isLessThan(3 << 20);
+
+            hosts.kill(0);
+            start(hosts, 0);
+            writeMebibytes(hosts, hosts.host(0).shards("carts", type), 16);
+        }
+    }
+
+    private static void writeMebibytes(SimulatedHosts hosts, Shards<byte[], Long> shards, int count) {
+        for (int i = 0; i < 32 * count; i++) {
+            shards.all()
+                    .get(i % shards.all().size())
+                    .propose(new byte[32 << 10])
+                    .join();
+            hosts.run(Duration.ofMillis(20));
         }
     }
 

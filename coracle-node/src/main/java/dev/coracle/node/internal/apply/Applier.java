@@ -136,8 +136,8 @@ public final class Applier extends ApplicationAgent {
         } else if (next instanceof ApplyWork.Reads reads) {
             inBurst(reads.reads().size(), () -> read(reads.reads()));
         } else if (next instanceof ApplyWork.Restore restore) {
-            begin(ApplierActivity.Step.RESTORE, restore.snapshot().index());
-            restore(restore.snapshot());
+            begin(ApplierActivity.Step.RESTORE, restore.snapshot.index());
+            restore(restore);
         } else if (next instanceof ApplyWork.Pin pin) {
             begin(ApplierActivity.Step.PIN, appliedIndex);
             pin(pin);
@@ -211,11 +211,13 @@ public final class Applier extends ApplicationAgent {
         }
     }
 
-    private void restore(SnapshotMetadata metadata) throws StorageException {
+    private void restore(ApplyWork.Restore task) throws StorageException {
+        SnapshotMetadata metadata = task.snapshot;
         long begin = clock.nanoTime();
         try (SnapshotStore.Source source = snapshots.open(group, metadata.id())) {
             stateMachine.restore(metadata, source.data());
-            observer.onSnapshotRestored(clock.nanoTime() - begin, source.size());
+            task.bytes = source.size();
+            observer.onSnapshotRestored(clock.nanoTime() - begin, task.bytes);
         } catch (IOException | RuntimeException e) {
             throw e.getCause() instanceof StorageException storage ? storage : restoreFailure.apply(metadata, e);
         }

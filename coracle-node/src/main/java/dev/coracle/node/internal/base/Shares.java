@@ -8,6 +8,7 @@ public final class Shares {
     public final ByteBudget.Share requests;
     public final ByteBudget.Share incoming;
     public final ByteBudget.Share proposed;
+    public final ByteBudget.Share uncommitted;
     public final ByteBudget.Share cache;
     public final ByteBudget.Share applying;
     public final ByteBudget.Share catchUp;
@@ -18,15 +19,17 @@ public final class Shares {
     public Shares(NodeSettings settings, Runnable wakeLoop) {
         Budgets budgets = settings.budgets;
         if (budgets == null) {
-            requests = incoming = proposed = cache = applying = catchUp = ByteBudget.Share.UNLIMITED;
+            requests = incoming = proposed = uncommitted = cache = applying = catchUp = ByteBudget.Share.UNLIMITED;
             return;
         }
         Runnable wake = () -> {
             woken.set(true);
             wakeLoop.run();
         };
-        // A state machine that hangs keeps its requests and committed entries, so those budgets need room for many
-        // large ones. The disk, the followers or a timeout always empty the other budgets.
+        // A state machine that hangs keeps its requests and committed entries, and a group without a majority keeps
+        // its uncommitted ones. So those budgets need room for many large items. The disk, the followers or a timeout
+        // always empty the other budgets.
+        uncommitted = budgets.uncommitted().open(settings.largestEntryBytes());
         requests = budgets.requests().open(settings.largestEntryBytes());
         applying = budgets.applying().open(settings.largestEntryBytes(), wake);
         incoming = budgets.incoming().open(0);
@@ -57,6 +60,7 @@ public final class Shares {
         requests.close();
         incoming.close();
         proposed.close();
+        uncommitted.close();
         cache.close();
         applying.close();
         catchUp.close();

@@ -28,6 +28,7 @@ import dev.coracle.node.internal.propose.BatchingDelay;
 import dev.coracle.node.internal.propose.CommitHandler;
 import dev.coracle.node.internal.propose.PendingProposals;
 import dev.coracle.node.internal.propose.Proposer;
+import dev.coracle.node.internal.propose.UncommittedEntries;
 import dev.coracle.node.internal.read.LeaderLease;
 import dev.coracle.node.internal.read.LinearizableReads;
 import dev.coracle.node.internal.read.NoVotePromise;
@@ -35,6 +36,7 @@ import dev.coracle.node.internal.request.OpenRequests;
 import dev.coracle.node.internal.request.Request;
 import dev.coracle.node.internal.request.RequestQueue;
 import dev.coracle.node.internal.snapshot.Compaction;
+import dev.coracle.node.internal.snapshot.LogAllowance;
 import dev.coracle.node.internal.snapshot.SnapshotCleanup;
 import dev.coracle.node.internal.snapshot.SnapshotCoordinator;
 import dev.coracle.node.internal.snapshot.SnapshotSchedule;
@@ -90,6 +92,7 @@ public final class Loop extends NodeAgent {
 
     private final OutstandingWrites writes;
     private final UnwrittenEntries unwritten;
+    private final UncommittedEntries uncommitted;
     private final PendingProposals proposals;
     private final ApplierQueue applier;
     private final OpenRequests openRequests;
@@ -110,6 +113,7 @@ public final class Loop extends NodeAgent {
 
     private final Outbox outbox;
     private final SnapshotCoordinator snapshots;
+    private final LogAllowance allowance;
     private final Compaction compaction;
     private final BatchingDelay batchingDelay;
     private final CommitHandler commits;
@@ -161,6 +165,7 @@ public final class Loop extends NodeAgent {
         writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
         var committed = new CommittedEntries(writes, settings.durableCommits);
         unwritten = new UnwrittenEntries(shares, writes);
+        uncommitted = new UncommittedEntries(shares.uncommitted, log, writes);
         applier = new ApplierQueue(channels);
         readsAtIndex = new ReadsAtIndex(applier);
 
@@ -178,8 +183,9 @@ public final class Loop extends NodeAgent {
         handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests);
         outbox = new Outbox(settings, core, transport, writes, lease, promise, peers, failover);
 
-        var schedule = new SnapshotSchedule(settings, recovered);
-        compaction = new Compaction(settings, core, log, store, ticks, channels);
+        allowance = new LogAllowance(settings, store::spareBytes);
+        var schedule = new SnapshotSchedule(settings, allowance, recovered);
+        compaction = new Compaction(settings, allowance, core, log, store, ticks, channels);
         snapshots = new SnapshotCoordinator(
                 settings,
                 core,
@@ -198,7 +204,7 @@ public final class Loop extends NodeAgent {
                 compaction);
 
         proposals = new PendingProposals(openRequests::failLost);
-        var proposer = new Proposer(settings, core, store, openRequests, proposals, unwritten);
+        var proposer = new Proposer(settings, core, store, openRequests, proposals, unwritten, uncommitted);
         batchingDelay = new BatchingDelay();
         commits = new CommitHandler(
                 settings,
@@ -319,6 +325,7 @@ public final class Loop extends NodeAgent {
         log.lent().retry(nodeState.applied(), core);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);
+        uncommitted.release(core.committed());
         snapshots.startDueWork(nowNanos);
         compaction.compact();
         if (applier.changesMembers()) {
@@ -404,8 +411,8 @@ public final class Loop extends NodeAgent {
             } else if (done instanceof ApplyWork.Reads applierReads) {
                 applierReads.reads().forEach(openRequests::forget);
             } else if (done instanceof ApplyWork.Restore restore) {
-                nodeState.appliedTo(restore.snapshot().index());
-                snapshots.onRestored(restore.snapshot());
+                nodeState.appliedTo(restore.snapshot.index());
+                snapshots.onRestored(restore.snapshot, restore.bytes);
             } else if (done instanceof ApplyWork.Pin pin) {
                 snapshots.onPinned(pin);
             }
@@ -461,6 +468,7 @@ public final class Loop extends NodeAgent {
                 core.tick();
             }
         }
+        allowance.tick();
         snapshots.replaceIfStoreNeedsRoom();
         writes.addPostponed();
         handover.answerFinishedRequests();

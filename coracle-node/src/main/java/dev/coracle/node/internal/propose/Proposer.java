@@ -26,6 +26,7 @@ public final class Proposer {
     private final OpenRequests openRequests;
     private final PendingProposals pending;
     private final UnwrittenEntries unwritten;
+    private final UncommittedEntries uncommitted;
 
     /**
      * The entries of the next batch to propose. {@code batchRequests} holds their requests in the same order, and
@@ -47,8 +48,10 @@ public final class Proposer {
             LogStore store,
             OpenRequests openRequests,
             PendingProposals pending,
-            UnwrittenEntries unwritten) {
+            UnwrittenEntries unwritten,
+            UncommittedEntries uncommitted) {
         this.unwritten = unwritten;
+        this.uncommitted = uncommitted;
         this.settings = settings;
         this.core = core;
         this.store = store;
@@ -94,6 +97,12 @@ public final class Proposer {
             openRequests.fail(proposal, Failures.of(Failure.Kind.NO_SPACE, "the disk has no room for more proposals"));
             return;
         }
+        if (!proposal.entry.isEmpty() && !uncommitted.tryTake(proposal.sizeBytes)) {
+            openRequests.fail(
+                    proposal,
+                    Failures.of(Failure.Kind.OVERLOADED, "too many earlier proposals still wait for a majority"));
+            return;
+        }
         batch.add(proposal.entry);
         batchRequests.add(proposal);
         batchBytes += proposal.entry.encodedSize();
@@ -105,6 +114,7 @@ public final class Proposer {
             return;
         }
         Proposal proposal = core.propose(batch);
+        uncommitted.onProposed(proposal, batch.size());
         for (int i = 0; i < batchRequests.size(); i++) {
             handleOutcome(batchRequests.get(i), proposal, i);
         }

@@ -21,6 +21,7 @@ public final class Compaction {
     private static final int STALLED_FACTOR = 8;
 
     private final NodeSettings settings;
+    private final LogAllowance allowance;
     private final RawNode core;
     private final StoredLog log;
     private final LogStore store;
@@ -38,6 +39,9 @@ public final class Compaction {
      */
     private boolean retainsForFollowers;
 
+    /** The allowance at the last compaction. Once it has halved, the log is compacted again without a new snapshot. */
+    private long allowedBytes;
+
     private long checkedAtTick;
     private long checkedLastIndex;
 
@@ -49,8 +53,16 @@ public final class Compaction {
     private long stateBytes;
 
     public Compaction(
-            NodeSettings settings, RawNode core, StoredLog log, LogStore store, Ticks ticks, Channels channels) {
+            NodeSettings settings,
+            LogAllowance allowance,
+            RawNode core,
+            StoredLog log,
+            LogStore store,
+            Ticks ticks,
+            Channels channels) {
         this.settings = settings;
+        this.allowance = allowance;
+        this.allowedBytes = allowance.bytes();
         this.core = core;
         this.log = log;
         this.store = store;
@@ -67,7 +79,7 @@ public final class Compaction {
     private long firstForCatchUp() {
         long end = log.snapshotMetadata().index() + 1;
         long low = Math.max(log.firstIndex(), end - settings.catchUpEntries);
-        return low >= end ? low : store.lowestWithin(settings.group, low, end, settings.snapshotBytes);
+        return low >= end ? low : store.lowestWithin(settings.group, low, end, allowance.bytes());
     }
 
     /**
@@ -119,7 +131,8 @@ public final class Compaction {
         // Retry compaction in every tick while the log is growing, since it may fill the disk. Otherwise once per
         // election timeout is enough.
         int pauseTicks = log.lastIndex() == checkedLastIndex ? settings.electionTicks : 1;
-        if (!hasNewSnapshot && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
+        boolean needsSpace = allowance.bytes() <= allowedBytes / 2;
+        if (!hasNewSnapshot && !needsSpace && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
             return;
         }
         long end = log.snapshotMetadata().index() + 1;
@@ -138,6 +151,7 @@ public final class Compaction {
         long upTo = log.compact(kept - 1);
         hasNewSnapshot = false;
         retainsForFollowers = upTo < first - 1;
+        allowedBytes = allowance.bytes();
         checkedAtTick = ticks.now();
         checkedLastIndex = log.lastIndex();
         if (upTo > releasableIndex.get()) {

@@ -154,8 +154,9 @@ public final class SnapshotCoordinator {
         cleanup.onRecorded(snapshot.id());
     }
 
-    /** Allows older snapshots to be deleted, now that the state machine has restored this snapshot. */
-    public void onRestored(SnapshotMetadata snapshot) {
+    /** Allows older snapshots to be deleted, now that the state machine has restored this snapshot of {@code bytes}. */
+    public void onRestored(SnapshotMetadata snapshot, long bytes) {
+        schedule.onRestored(snapshot, bytes);
         cleanup.onInUse(snapshot.id());
     }
 

@@ -21,7 +21,7 @@ public final class SnapshotSchedule {
     /** The logs of a host's groups share one disk and are replayed together, so by default they are kept shorter. */
     private static final long HOSTED_ENTRIES = 5_000;
 
-    /** The lower limit counts only after this time. A busy group would otherwise write dozens of snapshots a second. */
+    /** A host's lower limits count only after this time. A busy group would otherwise write dozens of snapshots a second. */
     private static final long HOSTED_PAUSE_NANOS = 1_000_000_000;
 
     private final long everyEntries;
@@ -30,8 +30,10 @@ public final class SnapshotSchedule {
     private final long entriesAfterPause;
 
     private final long everyBytes;
+    private final LogAllowance allowance;
     private final long everyNanos;
     private final int growthPercent;
+    private final boolean checkpoints;
 
     /**
      * Whether the setting {@code snapshotEntries} takes priority over {@code snapshotGrowthPercent}. If so, a snapshot
@@ -62,8 +64,14 @@ public final class SnapshotSchedule {
 
     private boolean intervalStarted;
 
-    /** The size of the last snapshot that this node wrote, or 0 if it is not known. */
+    /**
+     * The bytes that were written for the newest snapshot, or 0 if that is not known. For a restored snapshot this is its
+     * size, unless it is a checkpoint.
+     */
     private long writtenBytes;
+
+    /** Whether the newest snapshot has yet to be restored, which will tell its size. */
+    private boolean awaitsSize;
 
     /** The newest snapshot whose metadata is in the log, or is queued to be written to it. */
     private SnapshotMetadata newest;
@@ -82,7 +90,9 @@ public final class SnapshotSchedule {
 
     private long verifyAtNanos;
 
-    public SnapshotSchedule(NodeSettings settings, SnapshotMetadata recovered) {
+    public SnapshotSchedule(NodeSettings settings, LogAllowance allowance, SnapshotMetadata recovered) {
+        this.allowance = allowance;
+        checkpoints = settings.checkpoints;
         everyEntries = settings.snapshotEntries;
         boolean hostedDefault = settings.budgets != null && !settings.snapshotEntriesGiven && !settings.checkpoints;
         entriesAfterPause = hostedDefault ? HOSTED_ENTRIES : everyEntries;
@@ -93,6 +103,7 @@ public final class SnapshotSchedule {
         exactBytes = settings.snapshotBytesGiven && !settings.snapshotGrowthGiven;
         verifyDelayNanos = settings.electionTicks * settings.tickNanos;
         newest = recovered;
+        awaitsSize = recovered.index() > 0 && !checkpoints;
     }
 
     public boolean isUnderWay() {
@@ -121,9 +132,12 @@ public final class SnapshotSchedule {
         }
         boolean wanted = demanded || obsolete;
         boolean intervalElapsed = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
-        long entries = nowNanos - sinceNanos < HOSTED_PAUSE_NANOS ? everyEntries : entriesAfterPause;
+        boolean pauseOver = nowNanos - sinceNanos >= HOSTED_PAUSE_NANOS;
+        long entries = pauseOver ? entriesAfterPause : everyEntries;
+        // A snapshot that is larger than the entries that it replaces would not save space.
+        long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.bytes(), writtenBytes)) : everyBytes;
         boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
-                || (bytesSince >= everyBytes && (exactBytes || hasGrown()));
+                || (bytesSince >= bytes && (exactBytes || hasGrown()));
         return !underWay && (wanted || intervalElapsed || limitReached);
     }
 
@@ -175,7 +189,16 @@ public final class SnapshotSchedule {
 
     /** Tells whether the log has grown enough, relative to the size of the last snapshot, to justify the next one. */
     private boolean hasGrown() {
-        return writtenBytes <= SMALL_BYTES || bytesSince >= writtenBytes / 100 * growthPercent;
+        return growthPercent == 0
+                || (!awaitsSize && (writtenBytes <= SMALL_BYTES || bytesSince >= writtenBytes / 100 * growthPercent));
+    }
+
+    /** Records the size of a snapshot that the state machine has restored. */
+    void onRestored(SnapshotMetadata snapshot, long bytes) {
+        if (awaitsSize && snapshot.index() == newest.index()) {
+            awaitsSize = false;
+            writtenBytes = bytes;
+        }
     }
 
     /**
@@ -198,6 +221,7 @@ public final class SnapshotSchedule {
     public void advanceTo(SnapshotMetadata snapshot, long bytes) {
         newest = snapshot;
         writtenBytes = bytes;
+        awaitsSize = false;
     }
 
     /**
@@ -206,6 +230,7 @@ public final class SnapshotSchedule {
     void receive(SnapshotMetadata snapshot) {
         newest = snapshot;
         writtenBytes = 0;
+        awaitsSize = !checkpoints;
         obsolete = false;
         startCounting();
     }

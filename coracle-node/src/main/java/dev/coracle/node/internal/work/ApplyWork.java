@@ -42,8 +42,15 @@ public sealed interface ApplyWork {
     /** Reads to serve. The entries that they must see are earlier in the state machine's queue. */
     record Reads(List<Request.Read> reads) implements ApplyWork {}
 
-    /** A task that restores the state machine from a durable snapshot. */
-    record Restore(SnapshotMetadata snapshot) implements ApplyWork {}
+    /** A task that restores the state machine from a durable snapshot, and stores that snapshot's size in {@code bytes}. */
+    final class Restore implements ApplyWork {
+        public final SnapshotMetadata snapshot;
+        public long bytes;
+
+        public Restore(SnapshotMetadata snapshot) {
+            this.snapshot = snapshot;
+        }
+    }
 
     /**
      * A task that captures an unchanging view of the state machine, from which a snapshot will be written. The view is

@@ -19,7 +19,13 @@ class SnapshotScheduleTest {
                 .snapshotEntries(100)
                 .snapshotGrowthPercent(growthPercent)
                 .build();
-        return new SnapshotSchedule(NodeConfigs.settingsOf(config), SnapshotMetadata.EMPTY);
+        return schedule(config, Long.MAX_VALUE, SnapshotMetadata.EMPTY);
+    }
+
+    private static SnapshotSchedule schedule(NodeConfig config, long spareBytes, SnapshotMetadata recovered) {
+        LogAllowance allowance = new LogAllowance(NodeConfigs.settingsOf(config), () -> spareBytes);
+        allowance.tick();
+        return new SnapshotSchedule(NodeConfigs.settingsOf(config), allowance, recovered);
     }
 
     /** Applies entries of a state that keeps them all, and returns how many bytes its snapshots took together. */
@@ -71,6 +77,37 @@ class SnapshotScheduleTest {
         assertThat(entriesUntilDue(NodeConfig.builder(), 0, 1_000_000)).isEqualTo(50_000);
     }
 
+    @Test
+    void aHostedGroupsLogShrinksWithTheFreeSpaceIfASnapshotSavesAny() {
+        long second = 1_000_000_000;
+        assertThat(entriesUntilDue(hosted(), 512L * 700 * ENTRY_BYTES, 0, second))
+                .isEqualTo(700);
+        assertThat(entriesUntilDue(hosted(), 0, 0, second)).isEqualTo(66);
+        assertThat(entriesUntilDue(hosted(), 0, 900L * ENTRY_BYTES, second)).isEqualTo(900);
+        assertThat(entriesUntilDue(hosted(), 0, 0, second / 1_000)).isEqualTo(1_000);
+
+        assertThat(entriesUntilDue(hosted().snapshotBytes(3_000L * ENTRY_BYTES), 0, 0, second))
+                .isEqualTo(3_000);
+        assertThat(entriesUntilDue(NodeConfig.builder(), 0, 0, second)).isEqualTo(50_000);
+    }
+
+    @Test
+    void aRestoredSnapshotCountsAsMuchAsAWrittenOne() {
+        SnapshotMetadata recovered = new SnapshotMetadata(1, 1, ConfState.EMPTY);
+        SnapshotSchedule schedule = schedule(hosted().id(1).build(), Long.MAX_VALUE, recovered);
+        for (int i = 0; i < 6_000; i++) {
+            schedule.count(ENTRY_BYTES);
+            assertThat(schedule.isDue(i * 1_000_000L)).isFalse();
+        }
+        schedule.onRestored(recovered, 40_000L * ENTRY_BYTES);
+        assertThat(entriesUntilDue(schedule, 1_000_000)).isEqualTo(14_000);
+
+        SnapshotMetadata received = new SnapshotMetadata(90_000, 1, ConfState.EMPTY);
+        schedule.receive(received);
+        schedule.onRestored(received, 60_000L * ENTRY_BYTES);
+        assertThat(entriesUntilDue(schedule, 1_000_000)).isEqualTo(30_000);
+    }
+
     private static NodeConfig.Builder hosted() {
         return NodeConfig.builder().sharedLimits(new SharedLimits(0, 1 << 20));
     }
@@ -80,9 +117,17 @@ class SnapshotScheduleTest {
     }
 
     private static int entriesUntilDue(NodeConfig.Builder config, long stateBytes, long nanosPerEntry) {
-        SnapshotSchedule schedule =
-                new SnapshotSchedule(NodeConfigs.settingsOf(config.id(1).build()), SnapshotMetadata.EMPTY);
+        return entriesUntilDue(config, Long.MAX_VALUE, stateBytes, nanosPerEntry);
+    }
+
+    private static int entriesUntilDue(
+            NodeConfig.Builder config, long spareBytes, long stateBytes, long nanosPerEntry) {
+        SnapshotSchedule schedule = schedule(config.id(1).build(), spareBytes, SnapshotMetadata.EMPTY);
         schedule.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), stateBytes);
+        return entriesUntilDue(schedule, nanosPerEntry);
+    }
+
+    private static int entriesUntilDue(SnapshotSchedule schedule, long nanosPerEntry) {
         int entries = 0;
         for (; !schedule.isDue(entries * nanosPerEntry); entries++) {
             schedule.count(ENTRY_BYTES);

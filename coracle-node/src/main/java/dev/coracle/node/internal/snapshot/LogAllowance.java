@@ -1,0 +1,41 @@
+package dev.coracle.node.internal.snapshot;
+
+import dev.coracle.node.internal.base.NodeSettings;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides how many bytes of entries a node keeps on each side of its snapshot. This is {@code snapshotBytes}, but its default
+ * shrinks with the free space of a host's disk, so that the logs of many groups cannot fill it. Used only by the node's
+ * event loop.
+ */
+public final class LogAllowance {
+    /** With 256 groups and two sides, all logs together take at most as much space as is still free. */
+    private static final int SPARE_DIVISOR = 512;
+
+    private static final long MIN_BYTES = 64 << 10;
+
+    private final long maxBytes;
+    private final boolean followsDisk;
+    private final LongSupplier spareBytes;
+
+    private long bytes;
+
+    /** Creates the allowance. {@code spareBytes} tells how much the log can still grow, and must not block. */
+    public LogAllowance(NodeSettings settings, LongSupplier spareBytes) {
+        this.maxBytes = settings.snapshotBytes;
+        this.followsDisk = settings.budgets != null && !settings.snapshotBytesGiven;
+        this.spareBytes = spareBytes;
+        this.bytes = maxBytes;
+    }
+
+    /** Looks at the free space again. */
+    public void tick() {
+        if (followsDisk) {
+            bytes = Math.min(maxBytes, Math.max(MIN_BYTES, spareBytes.getAsLong() / SPARE_DIVISOR));
+        }
+    }
+
+    long bytes() {
+        return bytes;
+    }
+}
