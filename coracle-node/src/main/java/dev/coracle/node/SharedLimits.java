@@ -31,7 +31,7 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
-                // As large as the budget of requests, so it refuses only after requests have timed out.
+                // As large as the budget of requests, so it rarely refuses before requests time out.
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),

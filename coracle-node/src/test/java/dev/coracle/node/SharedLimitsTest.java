@@ -142,6 +142,23 @@ class SharedLimitsTest {
     }
 
     @Test
+    void groupsThatLoseTheirMajorityWithMoreThanTheBudgetLeaveRoomForTheLargestEntry() {
+        for (int group = 0; group < GROUPS - 1; group++) {
+            hosts.node(2, group).close();
+            hosts.node(3, group).close();
+            hosts.propose(group, LARGEST);
+            hosts.run(3 * TICK_NANOS / 2);
+        }
+        hosts.run(3 * SECOND_NANOS);
+        assertThat(hosts.limits.get(0).budgets.uncommitted().used()).isGreaterThan(2L * HEAP_BYTES / 16);
+
+        Hosts.Outcome<?> outcome = hosts.propose(GROUPS - 1, LARGEST);
+        hosts.run(MOMENT_NANOS);
+
+        assertThat(outcome.done).as(String.valueOf(outcome.failure)).isTrue();
+    }
+
+    @Test
     void proposalsThatWaitForRoomAreWoken() {
         List<Hosts.Outcome<?>> outcomes = IntStream.range(0, 15)
                 .<Hosts.Outcome<?>>mapToObj(group -> hosts.propose(group, LARGEST))

@@ -94,7 +94,9 @@ class SimulatedHostsTest {
             // snapshot.
             disk.setCapacity(disk.usedBytes() + WalOptions.DEFAULTS.lowSpaceBytes() + (2 << 20));
             hosts.run(Duration.ofSeconds(3));
-            assertThat(disk.usedBytes()).isLessThan(3 << 20);
+            assertThat(disk.usedBytes())
+                    .as("four segments of the journal, and no entry files")
+                    .isLessThan(5 * (256 << 10));
 
             hosts.kill(0);
             start(hosts, 0);

@@ -364,6 +364,7 @@ public final class Loop extends NodeAgent {
     private void returnUnusedMemory() {
         shares.releaseReserved();
         shares.applying.setHanging(health.isInLongCall());
+        shares.uncommitted.setHanging(!nodeState.isLeader());
         proposals.dropEnded();
         compaction.shrinkCache(nodeState.applied());
     }

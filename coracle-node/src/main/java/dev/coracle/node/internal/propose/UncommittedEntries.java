@@ -18,6 +18,8 @@ public final class UncommittedEntries {
     private final ByteBudget.Share share;
     private final StoredLog log;
     private final OutstandingWrites writes;
+
+    /** Invariant: the indexes ascend. */
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
     /** The bytes that were taken for the next batch. */
@@ -39,6 +41,10 @@ public final class UncommittedEntries {
     /** Keeps the room of a batch of {@code count} entries if the Raft core has appended it, and otherwise returns it. */
     void onProposed(Proposal proposal, int count) {
         if (share.isLimited() && proposal.outcome() == ProposalOutcome.APPENDED) {
+            while (!charges.isEmpty() && charges.getLast().lastIndex() >= proposal.firstIndex()) {
+                // Another leader has replaced these entries in the meantime.
+                share.release(charges.removeLast().bytes());
+            }
             charges.addLast(new Charge(proposal.firstIndex() + count - 1, batchBytes));
         } else {
             share.release(batchBytes);

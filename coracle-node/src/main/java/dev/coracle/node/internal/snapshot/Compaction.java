@@ -62,7 +62,7 @@ public final class Compaction {
             Channels channels) {
         this.settings = settings;
         this.allowance = allowance;
-        this.allowedBytes = allowance.bytes();
+        this.allowedBytes = allowance.beforeSnapshot();
         this.core = core;
         this.log = log;
         this.store = store;
@@ -79,7 +79,7 @@ public final class Compaction {
     private long firstForCatchUp() {
         long end = log.snapshotMetadata().index() + 1;
         long low = Math.max(log.firstIndex(), end - settings.catchUpEntries);
-        return low >= end ? low : store.lowestWithin(settings.group, low, end, allowance.bytes());
+        return low >= end ? low : store.lowestWithin(settings.group, low, end, allowance.beforeSnapshot());
     }
 
     /**
@@ -131,7 +131,7 @@ public final class Compaction {
         // Retry compaction in every tick while the log is growing, since it may fill the disk. Otherwise once per
         // election timeout is enough.
         int pauseTicks = log.lastIndex() == checkedLastIndex ? settings.electionTicks : 1;
-        boolean needsSpace = allowance.bytes() <= allowedBytes / 2;
+        boolean needsSpace = allowedBytes > 0 && allowance.beforeSnapshot() <= allowedBytes / 2;
         if (!hasNewSnapshot && !needsSpace && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
             return;
         }
@@ -151,7 +151,7 @@ public final class Compaction {
         long upTo = log.compact(kept - 1);
         hasNewSnapshot = false;
         retainsForFollowers = upTo < first - 1;
-        allowedBytes = allowance.bytes();
+        allowedBytes = allowance.beforeSnapshot();
         checkedAtTick = ticks.now();
         checkedLastIndex = log.lastIndex();
         if (upTo > releasableIndex.get()) {

@@ -12,6 +12,7 @@ public final class LogAllowance {
     /** With 256 groups and two sides, all logs together take at most as much space as is still free. */
     private static final int SPARE_DIVISOR = 512;
 
+    /** Fewer entries than this are worth neither a snapshot nor the file that holds them. */
     private static final long MIN_BYTES = 64 << 10;
 
     private final long maxBytes;
@@ -31,11 +32,18 @@ public final class LogAllowance {
     /** Looks at the free space again. */
     public void tick() {
         if (followsDisk) {
-            bytes = Math.min(maxBytes, Math.max(MIN_BYTES, spareBytes.getAsLong() / SPARE_DIVISOR));
+            long share = spareBytes.getAsLong() / SPARE_DIVISOR;
+            bytes = share < MIN_BYTES ? 0 : Math.min(maxBytes, share);
         }
     }
 
-    long bytes() {
+    /** Returns how many bytes of entries may be kept although a snapshot covers them. */
+    long beforeSnapshot() {
         return bytes;
+    }
+
+    /** Returns how many bytes of entries justify the next snapshot. */
+    long afterSnapshot() {
+        return bytes == 0 ? MIN_BYTES : bytes;
     }
 }

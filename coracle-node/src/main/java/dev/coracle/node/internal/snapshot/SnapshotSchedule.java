@@ -134,8 +134,8 @@ public final class SnapshotSchedule {
         boolean intervalElapsed = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
         boolean pauseOver = nowNanos - sinceNanos >= HOSTED_PAUSE_NANOS;
         long entries = pauseOver ? entriesAfterPause : everyEntries;
-        // A snapshot that is larger than the entries that it replaces would not save space.
-        long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.bytes(), writtenBytes)) : everyBytes;
+        // Until the entries are as large as the last snapshot, another one would save no space.
+        long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.afterSnapshot(), writtenBytes)) : everyBytes;
         boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
                 || (bytesSince >= bytes && (exactBytes || hasGrown()));
         return !underWay && (wanted || intervalElapsed || limitReached);
