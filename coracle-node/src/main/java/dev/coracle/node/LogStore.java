@@ -164,6 +164,15 @@ public interface LogStore extends AutoCloseable {
         return Long.MAX_VALUE;
     }
 
+    /**
+     * Returns a number that rises while {@link #makeRoom} refuses writes and the store's background work is advancing towards
+     * room for them. A node then waits longer before it decides that its disk hangs. Any thread may call this, and it must not
+     * block.
+     */
+    default long progressTowardsRoom() {
+        return 0;
+    }
+
     /** Returns the number of syncs since the store was opened. Any thread may call this. */
     long syncs();
 

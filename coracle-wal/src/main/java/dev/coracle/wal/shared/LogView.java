@@ -109,6 +109,11 @@ final class LogView implements LogStore {
     }
 
     @Override
+    public long progressTowardsRoom() {
+        return shared.progressTowardsRoom();
+    }
+
+    @Override
     public long syncs() {
         return shared.syncs();
     }

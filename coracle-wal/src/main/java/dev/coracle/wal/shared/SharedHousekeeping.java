@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +68,9 @@ final class SharedHousekeeping implements Agent {
     /** The keys whose files could not be written the last time. */
     private final Set<Long> unwritable = new HashSet<>();
 
+    /** How often a group's entries were moved to its files. */
+    private final AtomicLong filedGroups = new AtomicLong();
+
     private boolean retrying;
     private long retryNanos;
     private boolean closed;
@@ -92,6 +96,10 @@ final class SharedHousekeeping implements Agent {
 
     long round() {
         return round;
+    }
+
+    long filedGroups() {
+        return filedGroups.get();
     }
 
     /** Begins a round. The journal is durable up to {@code index}, and the groups hold exactly its records. */
@@ -238,6 +246,7 @@ final class SharedHousekeeping implements Agent {
             chain.adopt(written);
             group.adopt(written);
             unwritable.remove(group.key());
+            filedGroups.incrementAndGet();
         } catch (GroupStorageException e) {
             if (!files.hasRoomFor(bytes + options.fileBytes())) {
                 throw new IOException("the disk is full: " + e.getCause(), e);

@@ -46,6 +46,9 @@ public final class SharedLogStore implements LogStore {
     /** The journal's weight when the current round began. */
     private long roundWeight;
 
+    /** How far housekeeping had come at the last refusal. It stands still if either it or the storage thread hangs. */
+    private volatile long filedAtRefusal;
+
     private boolean closed;
 
     SharedLogStore(
@@ -153,7 +156,16 @@ public final class SharedLogStore implements LogStore {
         requireUsable();
         find(group).requireUsable();
         advanceRound();
-        return journal.weight() / 2 < options.summaryBytes() && journal.makeRoom(bytes);
+        if (journal.weight() / 2 >= options.summaryBytes()) {
+            filedAtRefusal = housekeeping.filedGroups();
+            return false;
+        }
+        return journal.makeRoom(bytes);
+    }
+
+    @Override
+    public long progressTowardsRoom() {
+        return filedAtRefusal;
     }
 
     @Override

@@ -187,6 +187,12 @@ final class SharedLogStoreTest {
 
         store = afterPowerCut();
         assertThat(store.makeRoom(OTHER, 500)).isFalse();
+        log.turn(store);
+        assertThat(store.progressTowardsRoom())
+                .as("no write has been refused since")
+                .isZero();
+        assertThat(store.makeRoom(OTHER, 500)).isFalse();
+        assertThat(store.progressTowardsRoom()).isPositive();
         for (int turns = 0; turns < 10; turns++) {
             log.turn(store);
         }

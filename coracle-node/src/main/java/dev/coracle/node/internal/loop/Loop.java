@@ -82,6 +82,7 @@ public final class Loop extends NodeAgent {
     private final StorageObserver observer;
     private final RawNode core;
     private final StoredLog log;
+    private final LogStore store;
     private final Channels channels;
     private final Inbox inbox;
     private final Shares shares;
@@ -152,6 +153,7 @@ public final class Loop extends NodeAgent {
         this.observer = settings.storageObserver;
         this.core = core;
         this.log = log;
+        this.store = store;
         this.channels = channels;
         this.inbox = inbox;
         this.shares = shares;
@@ -457,6 +459,7 @@ public final class Loop extends NodeAgent {
         if (due == 0) {
             return 0;
         }
+        writes.onRoomProgress(store.progressTowardsRoom());
         for (int i = 0; i < due; i++) {
             ticks.increment();
             peers.tick();

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * metadata, because a snapshot must never be ahead of the stored commit index.
  */
 public final class OutstandingWrites {
+    /** A write that waits for the log's background work may take this many times as long before the disk counts as hung. */
+    private static final int ROOM_PATIENCE = 5;
+
     private final Queue<WriteWork> writes;
     private final Queue<WriteWork> written;
     private final Runnable wakeStorage;
@@ -69,6 +72,11 @@ public final class OutstandingWrites {
     /** The tick at which a write last finished, or at which a write was submitted to an idle storage writer. */
     private long lastProgressTick;
 
+    /** The log's last known progress towards room, and the tick at which that was new. */
+    private long roomProgress;
+
+    private long roomProgressTick;
+
     public OutstandingWrites(
             NodeSettings settings, HardState recovered, long storedCommit, Channels channels, Ticks ticks) {
         this.state = recovered;
@@ -109,9 +117,21 @@ public final class OutstandingWrites {
     /**
      * Tells whether writes are outstanding and none has finished for two election timeouts. This counts ticks rather
      * than time, so that a paused process does not blame its disk.
+     *
+     * <p>The limit is longer while the log is visibly making room. Hosts under the same load all wait at once, and would
+     * otherwise all give up their leaderships.
      */
     public boolean diskHangs() {
-        return count > 0 && ticks.now() - lastProgressTick > hangTicks;
+        boolean makesRoom = roomProgress != 0 && ticks.now() - roomProgressTick <= hangTicks;
+        return count > 0 && ticks.now() - lastProgressTick > (makesRoom ? ROOM_PATIENCE * hangTicks : hangTicks);
+    }
+
+    /** Takes the current value of {@code LogStore.progressTowardsRoom}. Called at each tick. */
+    public void onRoomProgress(long progress) {
+        if (progress != roomProgress) {
+            roomProgress = progress;
+            roomProgressTick = ticks.now();
+        }
     }
 
     public boolean hasDurableState() {

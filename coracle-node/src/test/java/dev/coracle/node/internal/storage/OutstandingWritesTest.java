@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Test;
 class OutstandingWritesTest {
     private final SpscAtomicArrayQueue<WriteWork> handed = new SpscAtomicArrayQueue<>(8);
     private final NodeSettings settings = new NodeSettings();
+    private final Ticks ticks = new Ticks(settings);
     private final OutstandingWrites writes =
-            new OutstandingWrites(settings, new HardState(1, 1, 0), 0, channels(), new Ticks(settings));
+            new OutstandingWrites(settings, new HardState(1, 1, 0), 0, channels(), ticks);
 
     private Channels channels() {
         Runnable wake = () -> {};
@@ -42,6 +43,31 @@ class OutstandingWritesTest {
     private boolean maybePostpone(long commit) {
         return writes.maybePostpone(new Message.StorageAppend(
                 RawNode.NONE, new HardState(1, 1, commit), List.of(), Snapshot.EMPTY, List.of()));
+    }
+
+    /** Returns after how many election timeouts a write counts as hung, if the log makes room for that many. */
+    private long timeoutsUntilHung(int timeoutsOfProgress) {
+        writes.add(new SnapshotMetadata(3, 1, ConfState.EMPTY));
+        while (!writes.diskHangs()) {
+            ticks.increment();
+            writes.onRoomProgress(Math.min(ticks.now(), (long) timeoutsOfProgress * settings.electionTicks));
+        }
+        return ticks.now() / settings.electionTicks;
+    }
+
+    @Test
+    void aWriteHangsAfterTwoElectionTimeouts() {
+        assertThat(timeoutsUntilHung(0)).isEqualTo(2);
+    }
+
+    @Test
+    void aWriteThatWaitsForRoomHangsWhenTheLogStopsMakingIt() {
+        assertThat(timeoutsUntilHung(3)).isEqualTo(5);
+    }
+
+    @Test
+    void aWriteThatWaitsForRoomTooLongHangs() {
+        assertThat(timeoutsUntilHung(100)).isEqualTo(10);
     }
 
     @Test
