@@ -137,6 +137,14 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
+         * Runs tasks that help the log's housekeeping to sync many files at once. By default they run on the calling thread, as
+         * suits a simulation.
+         */
+        default Executor diskHelpers() {
+            return Runnable::run;
+        }
+
+        /**
          * Starts to write the shared log, and to run its housekeeping. Called once.
          *
          * @param log its {@code sync} makes the writes of all groups durable

@@ -15,7 +15,10 @@ public interface DiskFile extends Closeable {
      */
     int read(ByteBuffer target, long position) throws IOException;
 
-    /** Writes the whole buffer at {@code position}. The data is not durable until {@link #sync} is called. */
+    /**
+     * Writes the whole buffer at {@code position}. The data is not durable until {@link #sync} is called. The caller may
+     * reuse the buffer afterwards.
+     */
     void write(ByteBuffer source, long position) throws IOException;
 
     /**

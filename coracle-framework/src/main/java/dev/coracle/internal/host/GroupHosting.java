@@ -93,11 +93,12 @@ final class GroupHosting implements Hosting {
         WalOptions journal = WalOptions.DEFAULTS
                 .withSegmentBytes(settings.segmentBytes)
                 .withObserver(settings.storageObserver, world.clock());
+        pools = world.threads().share(String.valueOf(path.getFileName()), world.clock(), this::onPoolFailure);
         storage = new HostStorage(
                 world.disk(),
                 path,
-                SharedLogOptions.of(journal, world.threads().heap().maxBytes()));
-        pools = world.threads().share(String.valueOf(path.getFileName()), world.clock(), this::onPoolFailure);
+                SharedLogOptions.of(journal, world.threads().heap().maxBytes()),
+                pools.diskHelpers());
     }
 
     /** The log's housekeeping may be the first to report a failed journal, and has to wrap the checked exception. */

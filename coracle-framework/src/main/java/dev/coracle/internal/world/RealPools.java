@@ -39,6 +39,11 @@ final class RealPools implements World.Pools {
     }
 
     @Override
+    public Executor diskHelpers() {
+        return task -> pools.execute(Kind.SLOW, task);
+    }
+
+    @Override
     public void start(LogStore log, Runnable flush) {
         pools.start(log, flush);
     }

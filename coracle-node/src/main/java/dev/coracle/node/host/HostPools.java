@@ -34,7 +34,7 @@ public final class HostPools implements AutoCloseable {
     public enum Kind {
         /** State machines and listeners. All shards of a type may block at once, for example on one database. */
         APPLY(Math.min(8, Runtime.getRuntime().availableProcessors()), MAX_THREADS),
-        /** Snapshots, reads of old entries, workers, and the stops of replicas. */
+        /** Snapshots, reads of old entries, helpers of housekeeping, workers, and the stops of replicas. */
         SLOW(3, MAX_THREADS),
         /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
         RESERVED(2, 64),

@@ -79,6 +79,10 @@ final class EntryFiles {
             }
             Path path = pathOf(key, spans.isEmpty() ? index : spans.get(0).first());
             try {
+                if (spans.isEmpty() && result.isEmpty()) {
+                    // An earlier file would prove that the directory is durable.
+                    disk.createDurably(directoryOf(key));
+                }
                 done += appendToFile(key, path, spans, entries.subList(done, entries.size()));
             } catch (IOException e) {
                 throw failed(key, "write", path, e);
@@ -97,14 +101,11 @@ final class EntryFiles {
     private int appendToFile(long key, Path path, List<EntryFile.Span> spans, List<Entry> entries) throws IOException {
         boolean isNew = spans.isEmpty();
         long position = isNew ? 0 : spans.get(spans.size() - 1).end();
-        if (isNew) {
-            disk.createDurably(directoryOf(key));
-        }
         int count = 0;
         try (DiskFile file = disk.open(path, isNew ? Disk.Mode.CREATE_OR_TRUNCATE : Disk.Mode.WRITE)) {
             requireLength(file, position);
-            FieldWriter out = new FieldWriter();
-            FieldWriter scratch = new FieldWriter();
+            // A span ends with the entry that fills it.
+            FieldWriter out = new FieldWriter(spanBytes + spanBytes / 8);
             while (count < entries.size() && position < fileBytes) {
                 long first = entries.get(count).index();
                 long start = position;
@@ -118,12 +119,11 @@ final class EntryFiles {
                 }
                 long limit = Math.min(start + spanBytes, fileBytes);
                 do {
-                    byte[] bytes = scratch.entry(entries.get(count++)).take();
-                    out.int32(bytes.length).int32(checksum(key, bytes)).raw(bytes);
+                    out.checkedEntry(entries.get(count++), checksumFor(key));
                 } while (count < entries.size() && position + out.size() < limit);
-                byte[] chunk = out.take();
-                file.write(ByteBuffer.wrap(chunk), position);
-                position += chunk.length;
+                int written = out.size();
+                out.moveTo(file, position);
+                position += written;
                 spans.add(new EntryFile.Span(first, entries.get(count - 1).index(), start, position));
             }
             file.sync();
@@ -157,7 +157,9 @@ final class EntryFiles {
             int length = in.int32();
             int checksum = in.int32();
             byte[] record = in.raw(length);
-            FieldReader.expect(checksum == checksum(key, record), "a matching checksum");
+            CRC32C actual = checksumFor(key);
+            actual.update(record);
+            FieldReader.expect(checksum == (int) actual.getValue(), "a matching checksum");
             Entry entry = new FieldReader(record).entry();
             FieldReader.expect(entry.index() == index, "consecutive indexes");
             entries.add(entry);
@@ -218,12 +220,11 @@ final class EntryFiles {
         }
     }
 
-    /** Covers the key as well, so that another group's file is not taken for this one's. */
-    private static int checksum(long key, byte[] bytes) {
+    /** Begins an entry's checksum with the key, so that another group's file is not taken for this one's. */
+    private static CRC32C checksumFor(long key) {
         CRC32C checksum = new CRC32C();
-        checksum.update(ByteBuffer.allocate(Long.BYTES).putLong(key).flip());
-        checksum.update(bytes);
-        return (int) checksum.getValue();
+        checksum.update(ByteBuffer.allocate(Long.BYTES).putLong(key).array());
+        return checksum;
     }
 
     private static GroupStorageException failed(long key, String action, Path path, IOException cause) {

@@ -1,18 +1,23 @@
 package dev.coracle.wal.shared;
 
+import dev.coracle.node.DiskFile;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the fields that all formats of this package share, into a buffer that grows. Numbers are big-endian. */
 final class FieldWriter {
     /** The size of an entry without its data and context. */
     static final int ENTRY_HEAD_BYTES = 25;
+
+    static final int STATE_BYTES = 24;
 
     /** The entry types. An entry stores the position of its type in this list, so the order must not change. */
     static final List<EntryType> TYPES = List.of(EntryType.NORMAL, EntryType.CONF_CHANGE, EntryType.CONF_CHANGE_V2);
@@ -22,7 +27,15 @@ final class FieldWriter {
     /** A buffer that has grown beyond this size is not reused. */
     private static final int KEPT_BYTES = 2 << 20;
 
-    private ByteBuffer buffer = ByteBuffer.allocate(INITIAL_BYTES);
+    private ByteBuffer buffer;
+
+    FieldWriter() {
+        this(INITIAL_BYTES);
+    }
+
+    FieldWriter(int expectedBytes) {
+        buffer = ByteBuffer.allocate(expectedBytes);
+    }
 
     static int sizeOf(Entry entry) {
         byte[] context = entry.context();
@@ -58,6 +71,16 @@ final class FieldWriter {
         return bytes(entry.data()).bytes(entry.context());
     }
 
+    /** Writes an entry behind its length and a checksum. The checksum also covers what it was given before. */
+    FieldWriter checkedEntry(Entry entry, Checksum checksum) {
+        int length = sizeOf(entry);
+        int start = int32(length).int32(0).size();
+        entry(entry);
+        checksum.update(buffer.array(), start, length);
+        buffer.putInt(start - Integer.BYTES, (int) checksum.getValue());
+        return this;
+    }
+
     FieldWriter state(HardState state) {
         return int64(state.term()).int64(state.vote()).int64(state.commit());
     }
@@ -78,6 +101,12 @@ final class FieldWriter {
         buffer.flip().get(bytes);
         buffer = buffer.capacity() > KEPT_BYTES ? ByteBuffer.allocate(INITIAL_BYTES) : buffer.clear();
         return bytes;
+    }
+
+    /** Writes the buffer to a file without copying it, and empties it. */
+    void moveTo(DiskFile file, long position) throws IOException {
+        file.write(buffer.flip(), position);
+        buffer.clear();
     }
 
     private FieldWriter bytes(byte @Nullable [] bytes) {

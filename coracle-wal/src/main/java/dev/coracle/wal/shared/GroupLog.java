@@ -87,10 +87,11 @@ final class GroupLog {
         }
 
         received = pending;
+        boolean replaces = !entries.isEmpty() && entries.get(0).index() <= target.lastIndex();
         for (Entry entry : entries) {
             target.append(entry);
         }
-        if (!entries.isEmpty() && pending == null) {
+        if (replaces && pending == null) {
             snapshots.removeIf(snapshot -> !chain.terms().holds(snapshot.id()));
         }
         if (pending != null && installs) {

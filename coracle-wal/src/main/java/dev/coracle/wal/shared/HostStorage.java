@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ public final class HostStorage implements AutoCloseable {
     private final Disk disk;
     private final HostLayout layout;
     private final SharedLogOptions options;
+    private final Executor helpers;
 
     /** The latest view of each key. Invariant: no other view of the key is open. Guarded by this, like the rest. */
     private final Map<Long, LogView> views = new HashMap<>();
@@ -30,8 +32,18 @@ public final class HostStorage implements AutoCloseable {
     private @Nullable SharedLogStore log;
     private boolean closed;
 
-    /** Touches no file. The shared log is opened or created by the first call that needs it. */
+    /** Creates a storage whose housekeeping writes one file at a time. */
     public HostStorage(Disk disk, Path directory, SharedLogOptions options) {
+        this(disk, directory, options, Runnable::run);
+    }
+
+    /**
+     * Touches no file. The shared log is opened or created by the first call that needs it.
+     *
+     * @param helpers see {@link SharedLogStore#open}
+     */
+    public HostStorage(Disk disk, Path directory, SharedLogOptions options, Executor helpers) {
+        this.helpers = helpers;
         this.disk = disk;
         this.layout = new HostLayout(directory);
         this.options = options;
@@ -107,7 +119,7 @@ public final class HostStorage implements AutoCloseable {
                     "the log in " + layout.directory() + " was closed, because its host has stopped");
         }
         if (log == null) {
-            log = SharedLogStore.open(disk, layout.directory(), this::snapshots, options);
+            log = SharedLogStore.open(disk, layout.directory(), this::snapshots, options, helpers);
         }
         return log;
     }

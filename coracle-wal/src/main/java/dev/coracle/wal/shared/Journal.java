@@ -95,6 +95,11 @@ final class Journal {
         JournalRecords.entry(next, key, entry);
     }
 
+    void add(long key, HardState state) throws StorageException {
+        begin(JournalRecords.HEAD_BYTES + FieldWriter.STATE_BYTES);
+        JournalRecords.state(next, key, state);
+    }
+
     /** Makes all records durable. */
     void sync() throws StorageException {
         flush();

@@ -30,8 +30,8 @@ final class JournalRecords {
         out.int8(ENTRY).int64(key).entry(entry);
     }
 
-    static byte[] state(long key, HardState state) {
-        return head(STATE, key).state(state).take();
+    static void state(FieldWriter out, long key, HardState state) {
+        out.int8(STATE).int64(key).state(state);
     }
 
     static byte[] snapshot(long key, SnapshotMetadata snapshot) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +51,7 @@ final class Opening {
         this.walGroup = options.journal().group();
     }
 
-    SharedLogStore open(LongFunction<SnapshotStore> snapshots) throws StorageException {
+    SharedLogStore open(LongFunction<SnapshotStore> snapshots, Executor helpers) throws StorageException {
         requireJournal();
         WalOptions walOptions = options.journal();
         if (walOptions.metadata() == null) {
@@ -65,12 +66,13 @@ final class Opening {
             EntryFiles files = new EntryFiles(disk, layout, options.fileBytes());
             tidy(files);
             Journal journal = new Journal(wal, walGroup, found.lastIndex(), weight);
+            Filing filing = new Filing(files, groups, options, helpers);
             return new SharedLogStore(
                     wal,
                     journal,
                     groups,
                     new GroupReader(files, snapshots),
-                    new SharedHousekeeping(wal.housekeeping(), journal, summaries, files, groups, options),
+                    new SharedHousekeeping(wal.housekeeping(), journal, summaries, files, filing, options),
                     options);
         } catch (StorageException | RuntimeException | Error e) {
             try {

@@ -3,23 +3,15 @@ package dev.coracle.wal.shared;
 import dev.coracle.node.Agent;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.Entry;
 import java.io.IOException;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the journal, in rounds. A round moves committed entries to their groups' files, one group a turn, and writes
+ * Frees the journal, in rounds. A round moves committed entries to their groups' files, one batch a turn, and writes
  * the summary. Released files are deleted at once, since a round needs space itself. This worker also does the
  * journal's own housekeeping.
  */
@@ -42,7 +34,7 @@ final class SharedHousekeeping implements Agent {
     private final Journal journal;
     private final SnapshotStore summaries;
     private final EntryFiles files;
-    private final Map<Long, GroupLog> groups;
+    private final Filing filing;
     private final SharedLogOptions options;
 
     private volatile Phase phase = Phase.IDLE;
@@ -52,24 +44,8 @@ final class SharedHousekeeping implements Agent {
 
     private volatile Runnable wakeUp = () -> {};
 
-    /** The last round whose groups were put into {@link #waiting}. */
-    private long listedRound;
-
-    private final ArrayDeque<GroupLog> waiting = new ArrayDeque<>();
-
-    /** The image of the first waiting group, if it was taken in a turn that must be repeated. */
-    private @Nullable GroupImage current;
-
-    private final List<GroupImage> images = new ArrayList<>();
-
     /** The groups that may have unused files, by key. */
     private final ConcurrentSkipListMap<Long, GroupLog> untidy = new ConcurrentSkipListMap<>();
-
-    /** The keys whose files could not be written the last time. */
-    private final Set<Long> unwritable = new HashSet<>();
-
-    /** How often a group's entries were moved to its files. */
-    private final AtomicLong filedGroups = new AtomicLong();
 
     private boolean retrying;
     private long retryNanos;
@@ -80,13 +56,13 @@ final class SharedHousekeeping implements Agent {
             Journal journal,
             SnapshotStore summaries,
             EntryFiles files,
-            Map<Long, GroupLog> groups,
+            Filing filing,
             SharedLogOptions options) {
         this.journalWork = journalWork;
         this.journal = journal;
         this.summaries = summaries;
         this.files = files;
-        this.groups = groups;
+        this.filing = filing;
         this.options = options;
     }
 
@@ -99,7 +75,7 @@ final class SharedHousekeeping implements Agent {
     }
 
     long filedGroups() {
-        return filedGroups.get();
+        return filing.filedGroups();
     }
 
     /** Begins a round. The journal is durable up to {@code index}, and the groups hold exactly its records. */
@@ -191,77 +167,15 @@ final class SharedHousekeeping implements Agent {
     }
 
     private void fileOrSummarize() throws IOException, StorageException {
-        if (listedRound != round) {
-            listedRound = round;
-            waiting.addAll(new TreeMap<>(groups).values());
-        }
-        while (!waiting.isEmpty()) {
-            GroupLog group = waiting.getFirst();
-            GroupImage image = current == null ? group.takeImage(round) : current;
-            if (image != null) {
-                image = image.releasedUpTo(group.baseIndex());
-            }
-            current = image;
-            boolean wrote = image != null && file(group, image);
-            if (image != null) {
-                images.add(image);
-            } else if (group.wasDroppedBefore(round)) {
-                groups.remove(group.key());
-            }
-            current = null;
-            waiting.removeFirst();
-            if (wrote) {
-                return;
-            }
+        if (filing.fileBatch(round)) {
+            return;
         }
         try (SnapshotStore.Sink sink = summaries.create(options.journal().group(), Summary.metadata(round))) {
-            Summary.write(sink.data(), images);
+            Summary.write(sink.data(), filing.images());
             sink.commit();
         }
-        images.clear();
+        filing.endRound();
         phase = Phase.WRITTEN;
-    }
-
-    /**
-     * Moves a group's committed entries to its files, and tells whether it used the disk. If that fails, the entries
-     * stay in the summary. The group fails if it happens again in the next round.
-     *
-     * @throws IOException if the disk is full, which is no fault of the group
-     */
-    private boolean file(GroupLog group, GroupImage image) throws IOException {
-        EntryChain chain = image.chain();
-        List<Entry> committed = chain.tailUpTo(image.state().commit());
-        long bytes = 0;
-        for (Entry entry : committed) {
-            bytes += FieldWriter.sizeOf(entry) + EntryFiles.RECORD_HEAD_BYTES;
-        }
-        if (bytes < options.minFilingBytes() || group.failure() != null) {
-            return false;
-        }
-        if (!files.hasRoomFor(bytes)) {
-            throw new IOException("the disk has no room for " + bytes + " bytes of entries");
-        }
-        try {
-            List<EntryFile> written = files.append(group.key(), chain.files(), chain.baseIndex(), committed);
-            chain.adopt(written);
-            group.adopt(written);
-            unwritable.remove(group.key());
-            filedGroups.incrementAndGet();
-        } catch (GroupStorageException e) {
-            if (!files.hasRoomFor(bytes + options.fileBytes())) {
-                throw new IOException("the disk is full: " + e.getCause(), e);
-            }
-            if (unwritable.add(group.key())) {
-                LOG.warn(
-                        "cannot write to {}; the next round tries again: {}",
-                        files.directoryOf(group.key()),
-                        String.valueOf(e.getCause()));
-            } else {
-                LOG.error("{}", e.getMessage());
-                group.setFailure(e);
-            }
-        }
-        return true;
     }
 
     private void finish() {

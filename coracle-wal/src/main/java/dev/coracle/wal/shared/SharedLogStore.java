@@ -14,6 +14,7 @@ import dev.coracle.wal.WalLogStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
 
 /**
@@ -74,12 +75,17 @@ public final class SharedLogStore implements LogStore {
      * @param directory the parent of the directories {@code log} and {@code groups}
      * @param snapshots the snapshots of each key, which this store only reads, as group 0
      * @param options the thresholds
+     * @param helpers helps housekeeping to write the files of several groups at once; its tasks wait for the disk
      * @throws StorageException if the journal or the summary is in use, damaged or missing
      */
     public static SharedLogStore open(
-            Disk disk, Path directory, LongFunction<SnapshotStore> snapshots, SharedLogOptions options)
+            Disk disk,
+            Path directory,
+            LongFunction<SnapshotStore> snapshots,
+            SharedLogOptions options,
+            Executor helpers)
             throws StorageException {
-        return new Opening(disk, directory, options).open(snapshots);
+        return new Opening(disk, directory, options).open(snapshots, helpers);
     }
 
     /** Returns the sorted keys of the groups that have records and are not dropped, including failed groups. */
@@ -183,7 +189,7 @@ public final class SharedLogStore implements LogStore {
                 journal.add(group, entry);
             }
             if (!hardState.isEmpty()) {
-                journal.add(JournalRecords.state(group, hardState));
+                journal.add(group, hardState);
             }
         } catch (Error e) {
             journal.abort();

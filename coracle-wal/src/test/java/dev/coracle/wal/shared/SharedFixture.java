@@ -11,6 +11,7 @@ import dev.coracle.sim.SimDisk;
 import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 
 /** A shared log with tiny thresholds on a simulated disk. */
 final class SharedFixture {
@@ -22,6 +23,7 @@ final class SharedFixture {
     final SimDisk sim = new SimDisk();
     final Disk disk = sim.process();
     final GroupSnapshots snapshots = new GroupSnapshots();
+    Executor helpers = Runnable::run;
     private final SharedLogOptions options;
     private long nanos;
 
@@ -30,7 +32,7 @@ final class SharedFixture {
     }
 
     SharedLogStore open() throws StorageException {
-        return SharedLogStore.open(disk, ROOT, snapshots::of, options);
+        return SharedLogStore.open(disk, ROOT, snapshots::of, options, helpers);
     }
 
     Path fileOf(long group, long first) {

@@ -49,7 +49,8 @@ final class SharedFormatsTest {
     private static byte[] journalEntry() {
         FieldWriter out = new FieldWriter().int8(JournalRecords.VERSION);
         entries(1, 1, 4, 3).forEach(each -> JournalRecords.entry(out, KEY, each));
-        out.raw(JournalRecords.state(KEY, state(1, 2, 3))).raw(JournalRecords.snapshot(KEY, snapshot(1, 1)));
+        JournalRecords.state(out, KEY, state(1, 2, 3));
+        out.raw(JournalRecords.snapshot(KEY, snapshot(1, 1)));
         out.raw(JournalRecords.abandon(KEY)).raw(JournalRecords.snapshot(KEY, snapshot(9, 2)));
         JournalRecords.entry(out, KEY, entry(2, 10, 3));
         return out.raw(JournalRecords.drop(KEY + 1)).take();

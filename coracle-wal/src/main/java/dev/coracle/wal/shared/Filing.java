@@ -1,0 +1,199 @@
+package dev.coracle.wal.shared;
+
+import dev.coracle.raft.Entry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The first step of a round of housekeeping: it takes the groups' images, and moves their committed entries to their files.
+ * Each group needs up to three syncs, so the groups of a batch are written in parallel. Used only by housekeeping, except
+ * for {@link #filedGroups}.
+ */
+final class Filing {
+    private static final Logger LOG = LoggerFactory.getLogger(SharedHousekeeping.class);
+
+    /** Between two batches, housekeeping prepares the journal's next segment and deletes released files. */
+    private static final int BATCH_GROUPS = 64;
+
+    private final EntryFiles files;
+    private final Map<Long, GroupLog> groups;
+    private final SharedLogOptions options;
+    private final ParallelTasks parallel;
+
+    /** The last round whose groups were put into {@link #waiting}. */
+    private long listedRound;
+
+    /** The groups that this round has not finished, by key. */
+    private final Map<Long, GroupLog> waiting = new TreeMap<>();
+
+    /** The images that this round has taken, by key. A group gives its image only once. */
+    private final Map<Long, GroupImage> images = new TreeMap<>();
+
+    /** The keys whose files could not be written the last time. */
+    private final Set<Long> unwritable = new HashSet<>();
+
+    private final AtomicLong filedGroups = new AtomicLong();
+
+    Filing(EntryFiles files, Map<Long, GroupLog> groups, SharedLogOptions options, Executor helpers) {
+        this.files = files;
+        this.groups = groups;
+        this.options = options;
+        this.parallel = new ParallelTasks(helpers);
+    }
+
+    /** Returns how often a group's entries were moved to its files. Any thread may call this. */
+    long filedGroups() {
+        return filedGroups.get();
+    }
+
+    /**
+     * Files the next batch of a round, and tells whether there was one.
+     *
+     * @throws IOException if the disk is full, which is no fault of a group. The next call tries again.
+     */
+    boolean fileBatch(long round) throws IOException {
+        if (listedRound != round) {
+            listedRound = round;
+            waiting.putAll(groups);
+        }
+        List<Append> batch = nextBatch(round);
+        parallel.runAll(batch);
+        // The successful groups come first, so that a full disk does not make them write their entries again.
+        for (Append append : batch) {
+            append.adoptIfWritten();
+        }
+        for (Append append : batch) {
+            if (append.failure != null && append.diskWasFull) {
+                throw new IOException("the disk is full: " + append.failure.getCause(), append.failure);
+            } else if (append.failure != null) {
+                onUnwritable(append.group, append.failure);
+            }
+        }
+        return !batch.isEmpty();
+    }
+
+    /** Returns the images for the summary, by ascending key. Called when the round has no further batch. */
+    List<GroupImage> images() {
+        return List.copyOf(images.values());
+    }
+
+    /** Frees the images, once the summary is written. */
+    void endRound() {
+        images.clear();
+    }
+
+    /** Finishes the groups that need no write. A batch ends at the size of a file, which bounds the memory for copies. */
+    private List<Append> nextBatch(long round) throws IOException {
+        List<Append> batch = new ArrayList<>();
+        long bytes = 0;
+        Iterator<GroupLog> rest = waiting.values().iterator();
+        while (rest.hasNext() && batch.size() < BATCH_GROUPS && bytes < options.fileBytes()) {
+            GroupLog group = rest.next();
+            GroupImage image = imageOf(group, round);
+            Append append = image == null ? null : new Append(group, image);
+            if (append == null || append.bytes < options.minFilingBytes() || group.failure() != null) {
+                rest.remove();
+            } else if (files.hasRoomFor(bytes + append.bytes)) {
+                batch.add(append);
+                bytes += append.bytes;
+            } else if (batch.isEmpty()) {
+                throw new IOException("the disk has no room for " + append.bytes + " bytes of entries");
+            } else {
+                break;
+            }
+        }
+        return batch;
+    }
+
+    /** Returns null if the group did not exist when the round began. If it was dropped by then, it is forgotten. */
+    private @Nullable GroupImage imageOf(GroupLog group, long round) {
+        GroupImage image = images.containsKey(group.key()) ? images.get(group.key()) : group.takeImage(round);
+        if (image != null) {
+            image = image.releasedUpTo(group.baseIndex());
+            images.put(group.key(), image);
+        } else if (group.wasDroppedBefore(round)) {
+            groups.remove(group.key());
+        }
+        return image;
+    }
+
+    /** Leaves a group's entries in the summary. The group fails if this happens again in the next round. */
+    private void onUnwritable(GroupLog group, GroupStorageException failure) {
+        if (unwritable.add(group.key())) {
+            LOG.warn(
+                    "cannot write to {}; the next round tries again: {}",
+                    files.directoryOf(group.key()),
+                    String.valueOf(failure.getCause()));
+        } else {
+            LOG.error("{}", failure.getMessage());
+            group.setFailure(failure);
+        }
+        waiting.remove(group.key());
+    }
+
+    /** The write of one group's committed entries. */
+    private final class Append implements Runnable {
+        private final GroupLog group;
+        private final EntryChain chain;
+        private final List<Entry> committed;
+        private final long bytes;
+
+        // The outcome, of which run sets exactly one.
+        private @Nullable List<EntryFile> written;
+        private @Nullable GroupStorageException failure;
+
+        /** Noted at once after a failure, since the disk may have room again when the batch ends. */
+        private boolean diskWasFull;
+
+        Append(GroupLog group, GroupImage image) {
+            this.group = group;
+            chain = image.chain();
+            committed = chain.tailUpTo(image.state().commit());
+            long sum = 0;
+            for (Entry entry : committed) {
+                sum += FieldWriter.sizeOf(entry) + EntryFiles.RECORD_HEAD_BYTES;
+            }
+            bytes = sum;
+        }
+
+        /** May run on another thread, and changes only the group's files. */
+        @Override
+        public void run() {
+            try {
+                written = files.append(group.key(), chain.files(), chain.baseIndex(), committed);
+                filedGroups.incrementAndGet();
+            } catch (GroupStorageException e) {
+                failure = e;
+                diskWasFull = mayBeFull();
+            }
+        }
+
+        private boolean mayBeFull() {
+            try {
+                return !files.hasRoomFor(bytes + options.fileBytes());
+            } catch (IOException e) {
+                return true;
+            }
+        }
+
+        void adoptIfWritten() {
+            if (written != null) {
+                chain.adopt(written);
+                group.adopt(written);
+                unwritable.remove(group.key());
+                waiting.remove(group.key());
+            }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package dev.coracle.wal.shared;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs tasks that wait for the disk at the same time. The caller works through them itself, and other threads take what
+ * it has not begun. It therefore never waits for a thread that an overloaded executor does not provide.
+ */
+final class ParallelTasks {
+    /** Each helper needs a thread and a file descriptor. */
+    static final int MAX_HELPERS = 15;
+
+    private final Executor helpers;
+
+    /** Guarded by this, like the fields below. */
+    private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+
+    private int running;
+
+    /** The helpers that were given to the executor, and have not returned. Invariant: at most {@link #MAX_HELPERS}. */
+    private int called;
+
+    /** Whether one of them has yet to begin. Each calls the next, so that they do not crowd the executor's queue. */
+    private boolean helperIsComing;
+
+    private @Nullable Throwable thrown;
+
+    ParallelTasks(Executor helpers) {
+        this.helpers = helpers;
+    }
+
+    /** Runs all tasks, and then throws what one of them has thrown. No task runs after this method has ended. */
+    void runAll(List<? extends Runnable> tasks) {
+        try {
+            synchronized (this) {
+                waiting.addAll(tasks);
+            }
+            maybeCallHelper();
+        } finally {
+            runWaiting();
+            awaitRunning();
+        }
+        rethrow();
+    }
+
+    /** Calls a helper if there is a task for it besides that of the calling thread. */
+    private void maybeCallHelper() {
+        synchronized (this) {
+            if (helperIsComing || called == MAX_HELPERS || waiting.size() < 2) {
+                return;
+            }
+            helperIsComing = true;
+            called++;
+        }
+        try {
+            helpers.execute(this::help);
+        } catch (RuntimeException | Error e) {
+            synchronized (this) {
+                helperIsComing = false;
+                called--;
+            }
+            throw e;
+        }
+    }
+
+    private void help() {
+        synchronized (this) {
+            helperIsComing = false;
+        }
+        try {
+            maybeCallHelper();
+            runWaiting();
+        } finally {
+            synchronized (this) {
+                called--;
+            }
+        }
+    }
+
+    private void runWaiting() {
+        for (Runnable task = take(); task != null; task = take()) {
+            try {
+                task.run();
+                onEnded(null);
+            } catch (RuntimeException | Error e) {
+                onEnded(e);
+            }
+        }
+    }
+
+    private synchronized @Nullable Runnable take() {
+        Runnable task = waiting.pollFirst();
+        running += task == null ? 0 : 1;
+        return task;
+    }
+
+    private synchronized void onEnded(@Nullable Throwable cause) {
+        thrown = thrown == null ? cause : thrown;
+        if (--running == 0) {
+            notifyAll();
+        }
+    }
+
+    /** Uses a monitor, because that also works on a full heap. An interrupt does not end the wait, and is kept. */
+    private synchronized void awaitRunning() {
+        boolean interrupted = false;
+        while (running > 0) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void rethrow() {
+        Throwable cause = thrown;
+        thrown = null;
+        if (cause instanceof Error error) {
+            throw error;
+        } else if (cause instanceof RuntimeException exception) {
+            throw exception;
+        }
+    }
+}
