@@ -56,6 +56,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final Processes processes;
     private final HostCluster cluster;
     private final GroupLoad.Shared shared;
+
+    /** Whether the groups keep their default limits for snapshots, and so ignore the next two fields. */
+    private final boolean usesDefaults;
+
     private final int snapshotEntries;
     private final int catchUpEntries;
     private final List<GroupLoad<C, R, S>> loads = new ArrayList<>();
@@ -78,6 +82,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         firstGroups = 1 + shards;
         int actions = ACTIONS.get(random.nextInt(ACTIONS.size()));
         actionsPerGroup = actions / firstGroups;
+        usesDefaults = seed % 8 == 7;
         snapshotEntries = 10 + random.nextInt(actions / 5);
         catchUpEntries = random.nextInt(actions / 10);
         int heartbeatTicks = random.nextInt(8) == 0 ? 1 : 2 + random.nextInt(2);
@@ -140,15 +145,16 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             applications.put(group, load.application());
         }
 
-        Function<Host, GroupType<?, ?, ?>> types = host -> Application.type(
-                        name,
-                        host,
-                        applications,
-                        isService,
-                        group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
-                .snapshotEntries(snapshotEntries)
-                .catchUpEntries(catchUpEntries)
-                .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
+        Function<Host, GroupType<?, ?, ?>> types = host -> {
+            GroupType<?, ?, ?> type = Application.type(
+                            name,
+                            host,
+                            applications,
+                            isService,
+                            group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
+                    .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
+            return usesDefaults ? type : type.snapshotEntries(snapshotEntries).catchUpEntries(catchUpEntries);
+        };
         cluster.declare(name, shards, types);
         shared.gateways()
                 .onDeclared(
