@@ -2,6 +2,7 @@ package dev.coracle.race;
 
 import dev.coracle.benchmarks.ClosedLoop;
 import dev.coracle.benchmarks.DiskProbe;
+import dev.coracle.benchmarks.IndependentCallers;
 import dev.coracle.benchmarks.OpenLoop;
 import dev.coracle.benchmarks.Waiter;
 import java.io.IOException;
@@ -46,6 +47,20 @@ public final class Meter {
             throw new IllegalStateException("With " + load.text() + " all requests failed", firstFailure);
         }
         return sample;
+    }
+
+    /** Like {@link #measure} with so many in flight, but any answer makes room for the next request, not only the oldest. */
+    public Sample measureIndependent(int callers, long millis) throws InterruptedException {
+        awaitFirstAnswer();
+        IndependentCallers loop = new IndependentCallers(callers, request, this::onFailure);
+        long processor = processorNanos();
+        ClosedLoop.Result result = loop.run(TimeUnit.MILLISECONDS.toNanos(millis));
+        processor = processorNanos() - processor;
+        long failed = result.failed() + loop.drain();
+        if (result.latencies().count() == 0) {
+            throw new IllegalStateException("With " + callers + " callers all requests failed", firstFailure);
+        }
+        return Sample.of(result.perSecond(), result.latencies(), processor, failed, 0);
     }
 
     /** A client may have to connect, and to find the leader. */

@@ -146,6 +146,10 @@ final class HostProcess implements StorageObserver {
         for (GroupStatus group : awaitLeaders(0)) {
             leaders.add(hosts.get((int) group.leader() - 1).client(group.name(), BlockingCounter.TYPE));
         }
-        return new Meter(BlockingCounter.commandsTo(leaders)).measure(Load.inFlight(inFlight), millis);
+        Meter meter = new Meter(BlockingCounter.commandsTo(leaders));
+        // One group answers in order, and gets the same client as the single Raft with which it is compared.
+        return leaders.size() == 1
+                ? meter.measure(Load.inFlight(inFlight), millis)
+                : meter.measureIndependent(inFlight, millis);
     }
 }
