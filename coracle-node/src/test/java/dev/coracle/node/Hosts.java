@@ -54,7 +54,8 @@ final class Hosts {
     private final Map<Worker, CompletableFuture<Integer>> blocked = new HashMap<>();
 
     private final int groups;
-    private final List<RaftNode> nodes = new ArrayList<>();
+    private final Map<Integer, RaftNode> nodes = new HashMap<>();
+    private final Map<Integer, LogStore> logs = new HashMap<>();
     private final List<Worker> workers = new ArrayList<>();
 
     static final class Worker {
@@ -101,18 +102,31 @@ final class Hosts {
         MemorySnapshotStore snapshots = new MemorySnapshotStore();
         RaftNode node = new RaftNode(
                 config,
-                new MemoryLogStore(snapshots, 1L << 30),
+                logs.computeIfAbsent(slot(host, group), slot -> new MemoryLogStore(snapshots, 1L << 30)),
                 snapshots,
                 new Link(group),
                 new Machine(group),
                 new Random(1_000L * host + group)::nextInt,
                 CODEC);
-        nodes.add(node);
+        nodes.put(slot(host, group), node);
         node.agents().forEach(agent -> workers.add(new Worker(host, group, agent)));
     }
 
     RaftNode node(int host, int group) {
-        return nodes.get((host - 1) * groups + group);
+        return nodes.get(slot(host, group));
+    }
+
+    private int slot(int host, int group) {
+        return (host - 1) * groups + group;
+    }
+
+    /** Replaces a host's process, and keeps its logs. */
+    void restart(int host) {
+        workers.removeIf(worker -> worker.host == host);
+        limits.set(host - 1, new SharedLimits(HEAP_BYTES, HEAP_BYTES / 16));
+        for (int group = 0; group < groups; group++) {
+            start(host, group);
+        }
     }
 
     Outcome<@Nullable Object> propose(int group, byte[] command) {
@@ -172,7 +186,7 @@ final class Hosts {
             }
             nowNanos = nextNanos;
         }
-        for (RaftNode node : nodes) {
+        for (RaftNode node : nodes.values()) {
             if (node.failure() != null) {
                 throw new AssertionError(node.failure());
             }

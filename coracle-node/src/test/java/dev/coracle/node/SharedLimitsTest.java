@@ -5,6 +5,7 @@ import static dev.coracle.node.Hosts.LARGEST_BYTES;
 import static dev.coracle.node.Hosts.SECOND_NANOS;
 import static dev.coracle.node.Hosts.TICK_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.coracle.node.internal.base.Budgets;
 import dev.coracle.node.transport.ByteBudget;
@@ -138,6 +139,43 @@ class SharedLimitsTest {
 
         hosts.cutOff.clear();
 
+        assertSettled();
+    }
+
+    @Test
+    void aRestartKeepsTheChargesForUncommittedEntries() {
+        hosts.cutOff.add(1L);
+        flood(2, 2);
+        long before = hosts.limits.get(0).budgets.uncommitted().used();
+
+        hosts.restart(1);
+        hosts.run(TICK_NANOS);
+
+        assertThat(before).isGreaterThan(2L * LARGEST_BYTES);
+        assertThat(hosts.limits.get(0).budgets.uncommitted().used()).isCloseTo(before, withinPercentage(1));
+        hosts.cutOff.clear();
+        assertSettled();
+    }
+
+    @Test
+    void aNewLeaderIsChargedForTheUncommittedEntriesThatItInherits() {
+        hosts.cutOff.add(3L);
+        hosts.hangs = worker -> worker.host == 1 && worker.agent.name().equals("storage");
+        flood(1, 2);
+        hosts.cutOff.clear();
+        hosts.cutOff.add(1L);
+        ByteBudget budget = hosts.limits.get(1).budgets.uncommitted();
+        assertThat(budget.used()).isZero();
+
+        // The third host votes, and then stores nothing more.
+        hosts.hangs = worker -> worker.host == 3 && hosts.node(2, 0).view().leader() == 2;
+        for (int tick = 0; tick < 50 && hosts.node(2, 0).view().leader() != 2; tick++) {
+            hosts.run(TICK_NANOS);
+        }
+
+        assertThat(budget.used()).isGreaterThan(LARGEST_BYTES);
+        hosts.hangs = worker -> false;
+        hosts.cutOff.clear();
         assertSettled();
     }
 

@@ -83,7 +83,7 @@ public final class HostAgents {
             snapshotWriter = find(SnapshotWriter.class);
             limitedSnapshotWriter = permits.limit(snapshotWriter);
             loop = find(Loop.class);
-            loop.shareThread();
+            loop.shareThread(loops::isOverloaded);
             long maxSleepNanos = loop.restsUntilTick() ? AgentPool.FOREVER_NANOS : Math.max(1, config.tickNanos() / 2);
             loopHandle = loops.addWithHelp(loop, maxSleepNanos, onError);
             writerHandle = writes.add(find(StorageWriter.class), loopHandle, onError);

@@ -35,6 +35,7 @@ class HostAgentsTest {
     private final List<Throwable> hostErrors = new ArrayList<>();
     private final List<Group> groups = new ArrayList<>();
     private long now;
+    private long roundNanos;
     private StorageException syncFailure;
 
     private final LogStore shared = proxy(LogStore.class, (proxy, method, arguments) -> {
@@ -44,7 +45,7 @@ class HostAgentsTest {
         }
         return null;
     });
-    private final HostAgents host = new HostAgents(shared, () -> {}, () -> now, hostErrors::add);
+    private final HostAgents host = new HostAgents(shared, () -> now += roundNanos, () -> now, hostErrors::add);
 
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
@@ -163,6 +164,32 @@ class HostAgentsTest {
         proposeToAll();
         assertThat(events).containsExactly("sync", "a done", "b done", "c done");
         assertThat(host.storage().restNanos(now)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void anOverloadedHostHoldsCommandsUntilThoseInFlightAreCommitted() {
+        elect("a", "b", "c", "d", "e", "f", "g", "h", "i");
+        roundNanos = 5_000_000;
+        for (int round = 0; round < 4; round++) {
+            proposeToAll();
+        }
+        Group group = groups.get(0);
+        events.clear();
+
+        // The disk gets no turn for longer than any ordinary delay lasts.
+        for (int round = 0; round < 5; round++) {
+            groups.forEach(each -> each.node.propose(new byte[1], FAR, each.reply()));
+            host.loops().doWork(now);
+        }
+        roundNanos = 0;
+        host.storage().doWork(now);
+        host.loops().doWork(now);
+        group.hosted.applier().doWork(now);
+        assertThat(events).containsExactly("sync", "a done");
+
+        now += TICK / 10;
+        run();
+        assertThat(events).filteredOn("a done"::equals).hasSize(5);
     }
 
     @Test

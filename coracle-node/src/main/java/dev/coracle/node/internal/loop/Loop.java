@@ -59,6 +59,7 @@ import dev.coracle.raft.ReadState;
 import dev.coracle.raft.Ready;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,6 +130,8 @@ public final class Loop extends NodeAgent {
 
     /** Whether other nodes' loops run on the same thread. Set before the first turn. */
     private boolean sharesThread;
+
+    private BooleanSupplier threadIsOverloaded = () -> false;
 
     public Loop(
             NodeSettings settings,
@@ -269,9 +272,12 @@ public final class Loop extends NodeAgent {
     /**
      * Prepares this loop for a thread that other loops share. When it is late, it skips the missed ticks, and
      * between heartbeats it takes several at once. After the node's stop, the caller must call {@link #closeViews}.
+     *
+     * @param isOverloaded asked in each turn; while it is true, the node makes fewer and larger batches
      */
-    public void shareThread() {
+    public void shareThread(BooleanSupplier isOverloaded) {
         sharesThread = true;
+        threadIsOverloaded = isOverloaded;
     }
 
     /** Tells whether {@link #restNanos} covers the ticks. Otherwise the loop needs a turn every half tick. */
@@ -325,6 +331,7 @@ public final class Loop extends NodeAgent {
         failover.advance(nowNanos);
         unwritten.releaseWritten();
         log.lent().retry(nodeState.applied(), core);
+        batchingDelay.setOverloaded(threadIsOverloaded.getAsBoolean());
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);
         uncommitted.release(core.committed());
@@ -512,7 +519,9 @@ public final class Loop extends NodeAgent {
             raftObserver.onLeader(nodeState.leader(), nodeState.term());
         }
         if (ready.softState() != null) {
-            if (!nodeState.isLeader()) {
+            if (nodeState.isLeader()) {
+                uncommitted.onElected();
+            } else {
                 log.dropFetchedForFollowers();
                 outbox.cancelSnapshots();
             }

@@ -89,7 +89,7 @@ final class RequestIntake {
             } else if (request instanceof Request.Replicated<?> replicated) {
                 replicated.setArrivedNanos(nowNanos);
                 openRequests.waiting().addLast(replicated);
-                batchingDelay.arrived(nowNanos);
+                batchingDelay.arrived(replicated.sizeBytes, nowNanos);
             } else if (request.needsLeader()) {
                 openRequests.waitingForLeader().addLast(request);
             } else {

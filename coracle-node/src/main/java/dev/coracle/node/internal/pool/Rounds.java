@@ -22,6 +22,12 @@ public final class Rounds extends AgentPool implements Agent {
     /** The least time from the start of a large round to that of the next, so that more agents share one action. */
     static final long PACE_NANOS = 3_000_000;
 
+    /** Large rounds overload the host if they take more than one part in so many of the time. */
+    private static final int OVERLOAD_DIVISOR = 5;
+
+    /** How far {@link #loadUntilNanos} is ahead in an overload. The rounds of idle groups' ticks stay well below this. */
+    private static final long OVERLOAD_NANOS = 50_000_000;
+
     private final String name;
     private final boolean acceptsHelp;
     private final Runnable endOfRound;
@@ -39,6 +45,14 @@ public final class Rounds extends AgentPool implements Agent {
     private boolean pausing;
 
     private long resumeNanos;
+
+    /**
+     * Each large round moves this time on by a multiple of its duration, so it runs ahead of the clock during an overload.
+     * Used only by the thread that runs a round, like the next field.
+     */
+    private long loadUntilNanos;
+
+    private boolean overloaded;
 
     /** The thread that is giving the agents their turns, or null. A thread only checks whether the value is itself. */
     private @Nullable Thread givesTurns;
@@ -60,6 +74,7 @@ public final class Rounds extends AgentPool implements Agent {
         this.endOfRound = endOfRound;
         this.onError = onError;
         this.busyUntilNanos = clock.nanoTime();
+        this.loadUntilNanos = busyUntilNanos;
     }
 
     /** Like {@link #add}, and lets those who {@linkplain Agent#onHelp help} the agent run a round. */
@@ -88,6 +103,11 @@ public final class Rounds extends AgentPool implements Agent {
         return Thread.currentThread().equals(givesTurns);
     }
 
+    /** Tells an agent during its turn whether large rounds have recently taken much of the time. */
+    public boolean isOverloaded() {
+        return overloaded;
+    }
+
     @Override
     void dispatch() {
         if (!pausing) {
@@ -98,6 +118,7 @@ public final class Rounds extends AgentPool implements Agent {
     @Override
     public int doWork(long nowNanos) {
         Handle round;
+        int count = 0;
         synchronized (lock) {
             pausing &= resumeNanos - nowNanos > 0;
             if (pausing) {
@@ -105,7 +126,6 @@ public final class Rounds extends AgentPool implements Agent {
             }
             while (maybeFireTimer(nowNanos)) {}
             round = first;
-            int count = 0;
             while (takeFirst() != null) {
                 count++;
             }
@@ -118,6 +138,7 @@ public final class Rounds extends AgentPool implements Agent {
         if (round == null) {
             return 0;
         }
+        overloaded = loadUntilNanos - nowNanos > OVERLOAD_NANOS;
         givesTurns = Thread.currentThread();
         for (Handle handle = round; handle != null; handle = handle.next) {
             handle.turn(CALLS_PER_TURN);
@@ -128,6 +149,9 @@ public final class Rounds extends AgentPool implements Agent {
         } catch (Throwable cause) {
             report(onError, cause);
         }
+        if (count > BUSY_AGENTS) {
+            addLoad(nowNanos, clock.nanoTime());
+        }
         synchronized (lock) {
             while (round != null) {
                 Handle next = round.next;
@@ -136,6 +160,11 @@ public final class Rounds extends AgentPool implements Agent {
             }
             return first == null ? 0 : 1;
         }
+    }
+
+    private void addLoad(long startNanos, long endNanos) {
+        long aheadNanos = Math.max(0, loadUntilNanos - startNanos) + OVERLOAD_DIVISOR * (endNanos - startNanos);
+        loadUntilNanos = startNanos + Math.min(aheadNanos, 2 * OVERLOAD_NANOS + endNanos - startNanos);
     }
 
     @Override

@@ -11,16 +11,25 @@ package dev.coracle.node.internal.propose;
  * <p>Each delay is accounted for. It costs the time that its proposals have waited, and saves a commit for each proposal
  * that has joined them after the last commit. If proposals arrive independently of the answers, it costs more than it
  * saves, at any rate. Delaying is then suspended for longer and longer periods, so that it costs almost nothing in total.
+ *
+ * <p>An overloaded host follows a simpler rule: proposals wait just until those in flight are committed. Most of their
+ * latency is then spent in queues for the processor, and larger batches shorten those queues for all groups.
  */
 public final class BatchingDelay {
     /** The longest delay of a proposal, which is about the duration of two writes to a slow disk. */
     private static final long MAX_WAIT_NANOS = 10_000_000;
+
+    /** The longest delay on an overloaded host, where a commit also waits for the other groups. */
+    private static final long MAX_OVERLOAD_WAIT_NANOS = 30_000_000;
 
     /**
      * A batch of this many proposals is not delayed. The fixed cost of a commit is then small beside the cost of its
      * entries, and with several batches under way the members work at the same time.
      */
     private static final int FULL_BATCH = 160;
+
+    /** On an overloaded host, proposals of this size together are not delayed either. */
+    private static final int FULL_BATCH_BYTES = 64 << 10;
 
     /**
      * Keeps a large batch from waiting for a few slow callers. The delay can end once the number of callers that are
@@ -64,6 +73,8 @@ public final class BatchingDelay {
      */
     private int arrived;
 
+    private long arrivedBytes;
+
     /** The time by which the callers whose proposals were just committed are expected to propose again. */
     private long returnNanos;
 
@@ -102,6 +113,16 @@ public final class BatchingDelay {
     private long pauseEndNanos;
     private boolean paused;
 
+    private boolean overloaded;
+
+    /** Whether the current delay has met an overload. It then says nothing about whether ordinary delays pay. */
+    private boolean metOverload;
+
+    /** Says whether the thread that this node shares with other groups is overloaded. */
+    public void setOverloaded(boolean value) {
+        overloaded = value;
+    }
+
     /** Records that the proposals of this many callers were committed, so those callers may soon propose again. */
     void answered(int callers, long nowNanos) {
         expectedCallers += callers;
@@ -111,8 +132,9 @@ public final class BatchingDelay {
     }
 
     /** Records the arrival of a proposal. */
-    public void arrived(long nowNanos) {
+    public void arrived(long bytes, long nowNanos) {
         arrived++;
+        arrivedBytes += bytes;
         expectedCallers = Math.max(0, expectedCallers - 1);
         progressNanos = nowNanos;
     }
@@ -129,6 +151,7 @@ public final class BatchingDelay {
             return false;
         }
         paused &= nowNanos - pauseEndNanos < 0;
+        metOverload = overloaded || (metOverload && delayed > 0);
         if (delayed == 0) {
             waitStartNanos = nowNanos;
             gainNanos = 0;
@@ -141,19 +164,28 @@ public final class BatchingDelay {
             delayed = ready;
             return true;
         }
-        if (delayed > 0) {
+        if (delayed > 0 && !metOverload) {
             account(ready, nowNanos);
         }
         releasedNanos = nowNanos;
         delayed = 0;
         expectedCallers = 0;
         arrived = 0;
+        arrivedBytes = 0;
         return false;
     }
 
     /** The time at which the delay ends unless something changes. */
     private long waitEnd(int ready, int uncommitted, long nowNanos) {
-        if (paused || ready > arrived || ready >= FULL_BATCH) {
+        if (ready > arrived || ready >= FULL_BATCH) {
+            return nowNanos;
+        }
+        if (overloaded) {
+            return uncommitted > 0 && arrivedBytes < FULL_BATCH_BYTES
+                    ? waitStartNanos + MAX_OVERLOAD_WAIT_NANOS
+                    : nowNanos;
+        }
+        if (paused) {
             return nowNanos;
         }
         long latestNanos = waitStartNanos + MAX_WAIT_NANOS;

@@ -3,17 +3,22 @@ package dev.coracle.node.internal.propose;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.node.transport.ByteBudget;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.Proposal;
 import dev.coracle.raft.ProposalOutcome;
 import java.util.ArrayDeque;
+import java.util.List;
 
 /**
  * Counts a leader's commands against the host's budget until they are committed or replaced. The shared log keeps them on
- * the heap for that long, even if their requests have timed out. Used only by the node's event loop.
+ * the heap for that long, even if their requests have timed out. Entries from before a restart, or from an earlier leader,
+ * count as well. Used only by the node's event loop.
  */
 public final class UncommittedEntries {
     /** The bytes of a batch that ends at {@code lastIndex}. */
     private record Charge(long lastIndex, long bytes) {}
+
+    private static final int PAGE_BYTES = 1 << 20;
 
     private final ByteBudget.Share share;
     private final StoredLog log;
@@ -24,6 +29,9 @@ public final class UncommittedEntries {
 
     /** The bytes that were taken for the next batch. */
     private long batchBytes;
+
+    /** Whether the log may hold uncommitted entries that have no charge. */
+    private boolean inherits = true;
 
     public UncommittedEntries(ByteBudget.Share share, StoredLog log, OutstandingWrites writes) {
         this.share = share;
@@ -52,12 +60,39 @@ public final class UncommittedEntries {
         batchBytes = 0;
     }
 
+    /** Notes that the node has become the leader. All its earlier writes have finished, since they precede its vote. */
+    public void onElected() {
+        inherits = true;
+    }
+
     /** Returns the room of committed and replaced entries. The Raft core must have handed over its entries if it could. */
     public void release(long commit) {
+        if (inherits && share.isLimited()) {
+            inherits = false;
+            chargeStored(commit);
+        }
         // The commit index may never reach entries that another leader has replaced.
         while (!charges.isEmpty()
                 && (charges.getFirst().lastIndex() <= commit || (writes.count() == 0 && log.lastIndex() <= commit))) {
             share.release(charges.removeFirst().bytes());
+        }
+    }
+
+    /** Replaces the charges by those of the stored entries behind the commit index. Reading these needs no disk. */
+    private void chargeStored(long commit) {
+        while (!charges.isEmpty()) {
+            share.release(charges.removeFirst().bytes());
+        }
+        for (long next = commit + 1; next <= log.lastIndex(); ) {
+            List<Entry> page = log.readStored(next, PAGE_BYTES);
+            if (page.isEmpty()) {
+                // A write under way has replaced the rest.
+                return;
+            }
+            long bytes = page.stream().mapToLong(Entry::encodedSize).sum();
+            next += page.size();
+            share.take(bytes);
+            charges.addLast(new Charge(next - 1, bytes));
         }
     }
 }

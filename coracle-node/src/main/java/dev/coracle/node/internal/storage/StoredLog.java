@@ -446,6 +446,15 @@ public final class StoredLog implements Storage {
         }
     }
 
+    /** Reads entries from {@code low} on with {@link LogStore#read}, on the calling thread and without the cache. */
+    public List<Entry> readStored(long low, long maxSize) {
+        try {
+            return store.read(settings.group, low, lastIndex() + 1, maxSize);
+        } catch (StorageException failed) {
+            throw new IllegalStateException(failed.getMessage(), failed);
+        }
+    }
+
     private List<Entry> hit(List<Entry> entries) {
         settings.storageObserver.onCacheHit(entries.size());
         return entries;

@@ -466,6 +466,28 @@ class AgentPoolTest {
     }
 
     @Test
+    void onlyLargeRoundsThatTakeMuchOfTheTimeAreAnOverload() {
+        Rounds rounds = manualRounds(() -> time.addAndGet(2 * MILLI));
+        pool = rounds;
+        for (int i = 0; i < 9; i++) {
+            new Probe().add();
+        }
+
+        assertThat(isOverloadedAfter(rounds, 100, 8, 0)).as("small rounds").isFalse();
+        assertThat(isOverloadedAfter(rounds, 100, 9, 9 * MILLI)).as("rare ones").isFalse();
+        assertThat(isOverloadedAfter(rounds, 100, 9, 6 * MILLI)).isTrue();
+        assertThat(isOverloadedAfter(rounds, 30, 1, 0)).as("soon afterwards").isFalse();
+    }
+
+    private boolean isOverloadedAfter(Rounds rounds, int count, int agents, long pauseNanos) {
+        for (int round = 0; round < count; round++) {
+            probes.subList(0, agents).forEach(probe -> probe.wake.run());
+            rounds.doWork(time.addAndGet(pauseNanos));
+        }
+        return rounds.isOverloaded();
+    }
+
+    @Test
     void agentsThatARoundWakesGetAThreadAtItsEnd() {
         startGrowing(1, 1);
         GrowingPool growing = (GrowingPool) pool;

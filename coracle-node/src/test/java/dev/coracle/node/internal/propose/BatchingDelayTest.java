@@ -19,8 +19,49 @@ class BatchingDelayTest {
 
     private void arrive(int callers) {
         for (int i = 0; i < callers; i++) {
-            batchingDelay.arrived(now);
+            batchingDelay.arrived(100, now);
         }
+    }
+
+    @Test
+    void onAnOverloadedHostProposalsWaitForTheCommitButNotForItsCallers() {
+        batchingDelay.setOverloaded(true);
+        for (int batch = 0; batch < 100; batch++) {
+            arrive(2);
+            assertThat(batchingDelay.shouldWait(2, 40, now)).isTrue();
+            assertThat(batchingDelay.restNanos(now)).isEqualTo(30 * MILLISECOND);
+            now += 20 * MILLISECOND;
+            assertThat(batchingDelay.shouldWait(2, 40, now)).isTrue();
+            batchingDelay.answered(40, now);
+            assertThat(batchingDelay.shouldWait(2, 0, now)).isFalse();
+        }
+    }
+
+    @Test
+    void anOverloadDelaysNeitherForEverNorWhatIsLeftOverNorAFullBatch() {
+        batchingDelay.setOverloaded(true);
+        arrive(5);
+        assertThat(batchingDelay.shouldWait(5, 1, now)).isTrue();
+        now += 30 * MILLISECOND;
+        assertThat(batchingDelay.shouldWait(5, 1, now)).isFalse();
+        assertThat(batchingDelay.shouldWait(3, 3, now)).isFalse();
+        arrive(160);
+        assertThat(batchingDelay.shouldWait(160, 6, now)).isFalse();
+        batchingDelay.arrived(64 << 10, now);
+        assertThat(batchingDelay.shouldWait(1, 166, now)).isFalse();
+    }
+
+    @Test
+    void aDelayThatOutlastsAnOverloadDoesNotSuspendOrdinaryDelays() {
+        batchingDelay.setOverloaded(true);
+        arrive(5);
+        assertThat(batchingDelay.shouldWait(5, 1, now)).isTrue();
+        now += 25 * MILLISECOND;
+        batchingDelay.setOverloaded(false);
+        assertThat(batchingDelay.shouldWait(5, 1, now)).isFalse();
+
+        arrive(1);
+        assertThat(batchingDelay.shouldWait(1, 6, now)).isTrue();
     }
 
     /** Proposals arrive at planned times, and a commit takes a millisecond, however many are under way. */
