@@ -3,6 +3,7 @@ package dev.coracle.testkit.internal.run;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.GroupType;
+import dev.coracle.Heap;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
@@ -45,6 +46,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
 
     /** The usual numbers of shards. Most are small, because an idle group costs about as much as a busy one. */
     private static final List<Integer> SHARDS = List.of(1, 1, 2, 2, 3);
+
+    /** With this heap, the budgets for messages, unwritten entries, caches and catching up hold only a few commands. */
+    private static final Heap TINY_HEAP = new Heap(128 << 10, true, 0);
 
     /** The operations of the n-th group are numbered from n times its number of actions. */
     private final int actionsPerGroup;
@@ -95,11 +99,15 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             processes.setDiary(options.diary());
         }
         Releases releases = new Releases(processes::violated);
-        cluster = new HostCluster(
-                processes,
-                (host, builder) -> builder.heartbeatTicks(heartbeatTicks)
-                        .segmentBytes(segmentBytes)
-                        .applicationVersion(releases.install(host)));
+        boolean isShortOfMemory = seed % 8 == 5;
+        cluster = new HostCluster(processes, (host, builder) -> {
+            builder.heartbeatTicks(heartbeatTicks)
+                    .segmentBytes(segmentBytes)
+                    .applicationVersion(releases.install(host));
+            if (isShortOfMemory) {
+                Objects.requireNonNull(host.process()).setHeap(TINY_HEAP);
+            }
+        });
         HostGateways gateways = new HostGateways(cluster);
         shared = new GroupLoad.Shared(cluster, releases, gateways, settings, actionsPerGroup);
         boolean isService = random.nextInt(4) == 0;
