@@ -223,6 +223,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                     processes.time().compareTo(WorkloadRun.MAX_RUN_TIME) < 0,
                     "the last queries are not answered: " + cluster);
             processes.run(RunSteps.STEP);
+            // A replica verifies its checkpoint in the background, so it may find damage after it has caught up.
+            steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         }
         loads.forEach(GroupLoad::requireLinearizable);
         return steps.report(
