@@ -65,7 +65,9 @@ final class Plan {
             boolean onLeader = random.nextBoolean();
             int member = random.nextInt(members);
             int others = 1 + random.nextInt(members - 1);
-            steps.add(new Step((int) at, hold, fault, onLeader, member, others, random.nextInt(4) == 0));
+            // A start may rightly fail on a full disk, which is what KILL_FULL tries.
+            boolean isEarly = random.nextInt(4) == 0 && fault != Fault.FULL_DISK;
+            steps.add(new Step((int) at, hold, fault, onLeader, member, others, isEarly));
             boolean overlaps = random.nextInt(3) == 0;
             at += overlaps ? random.nextInt(hold + 1) : hold + random.nextInt(MAX_GAP_MILLIS);
         }

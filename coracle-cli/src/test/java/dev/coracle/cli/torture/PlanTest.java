@@ -55,6 +55,13 @@ class PlanTest {
     }
 
     @Test
+    void aFullDiskWaitsUntilItsMemberHasStarted() {
+        assertThat(Plan.of(1, 3, EnumSet.of(Fault.FULL_DISK), MINUTE.multipliedBy(10)))
+                .isNotEmpty()
+                .noneMatch(Step::isEarly);
+    }
+
+    @Test
     void onlyTheFaultsThatAreAskedForCome() {
         assertThat(Plan.of(1, 3, EnumSet.of(Fault.CUT, Fault.PAUSE), MINUTE))
                 .extracting(Step::fault)
