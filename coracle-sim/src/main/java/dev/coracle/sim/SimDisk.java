@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Of the names created, changed and deleted in a directory since it was last synced, any survive: most file systems
  *       keep their order, none promises it.
  *   <li>A sync that fails forgets what it should have written, and the next one succeeds without it.
+ *   <li>A file that {@link DiskFile#truncate} makes longer has a hole, which takes space only when it is written.
  * </ul>
  *
  * <p>Each {@link #process} holds locks of its own. What survives is up to the argument of {@code crash} alone; everything
@@ -96,6 +97,7 @@ public final class SimDisk {
     }
 
     private static final int SECTOR_BYTES = 512;
+    private static final int NO_HOLE = Integer.MAX_VALUE;
     private static final Fault NO_FAULT = (operation, path) -> {};
 
     private final Directory root;
@@ -152,6 +154,7 @@ public final class SimDisk {
             copy.content.become(file.content);
             copy.durableContent.become(file.durableContent);
             copy.size = file.size;
+            copy.holeStart = file.holeStart;
             copy.durableSize = file.durableSize;
             copy.links = file.links;
             copy.modified = file.modified;
@@ -211,7 +214,7 @@ public final class SimDisk {
         capacityBytes = bytes;
     }
 
-    /** The bytes of all files together. */
+    /** The bytes of all files together, without their holes. */
     public synchronized long usedBytes() {
         return usedBytes;
     }
@@ -249,7 +252,7 @@ public final class SimDisk {
         forEachFile(root, file -> {
             if (counted.add(file)) {
                 file.links = 0;
-                usedBytes += file.size;
+                usedBytes += file.space();
             }
             file.links++;
         });
@@ -549,6 +552,10 @@ public final class SimDisk {
         private final Content durableContent = new Content();
         private int size;
         private int durableSize;
+
+        /** From here to its end the file takes no space. A crash does not change this. */
+        private int holeStart = NO_HOLE;
+
         private int links = 1;
         private long modified;
         private final TreeMap<Integer, Integer> openByProcess = new TreeMap<>();
@@ -556,7 +563,10 @@ public final class SimDisk {
 
         void write(ByteBuffer source, long position) throws IOException {
             int end = Math.toIntExact(position + source.remaining());
-            resize(Math.max(end, size));
+            if (end - space() > Math.max(0, capacityBytes - usedBytes)) {
+                throw new IOException("No space left on device");
+            }
+            resize(Math.max(end, size), Math.max(end, space()));
             int at = (int) position;
             while (at < end) {
                 int length = Math.min(SECTOR_BYTES - at % SECTOR_BYTES, end - at);
@@ -566,9 +576,9 @@ public final class SimDisk {
             touch((int) position, end);
         }
 
-        void truncate(long newSize) throws IOException {
+        void truncate(long newSize) {
             int old = size;
-            resize(Math.toIntExact(newSize));
+            resize(Math.toIntExact(newSize), (int) Math.min(newSize, space()));
             if (size < old) {
                 content.cut(size);
                 touch(size, old);
@@ -592,7 +602,7 @@ public final class SimDisk {
         /** Notes that one of its names is gone. */
         void unlink() {
             if (--links == 0) {
-                usedBytes -= size;
+                usedBytes -= space();
             }
         }
 
@@ -602,11 +612,13 @@ public final class SimDisk {
             lockedBy = -1;
         }
 
-        private void resize(int newSize) throws IOException {
-            if (newSize > size && newSize - size > capacityBytes - usedBytes) {
-                throw new IOException("No space left on device");
-            }
-            usedBytes += newSize - size;
+        int space() {
+            return Math.min(size, holeStart);
+        }
+
+        private void resize(int newSize, int newSpace) {
+            usedBytes += newSpace - space();
+            holeStart = newSpace < newSize ? newSpace : NO_HOLE;
             if (newSize != size) {
                 size = newSize;
                 unsynced.add(new SizeChange(this, newSize));

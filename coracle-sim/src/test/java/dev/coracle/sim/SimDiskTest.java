@@ -224,11 +224,27 @@ final class SimDiskTest {
         file.write(bytes(800, 1), 0);
         assertThat(disk.usableSpace(ROOT)).isEqualTo(200);
         assertThatThrownBy(() -> file.write(bytes(300, 1), 800)).hasMessage("No space left on device");
-        assertThatThrownBy(() -> file.truncate(1001)).hasMessage("No space left on device");
         file.write(bytes(300, 1), 100);
         disk.delete(ROOT.resolve("a"));
         assertThat(disk.usableSpace(ROOT)).isEqualTo(1000);
         assertThat(file.size()).as("an open file stays").isEqualTo(800);
+    }
+
+    @Test
+    void aHoleTakesSpaceOnlyWhenItIsWritten() throws IOException {
+        machine.setCapacity(1000);
+        DiskFile file = createDurably("a");
+        file.truncate(5000);
+        file.write(bytes(800, 1), 0);
+        file.sync();
+        machine.crash(LOWEST);
+
+        DiskFile again = disk.open(ROOT.resolve("a"), Mode.WRITE);
+        assertThat(again.size()).isEqualTo(5000);
+        assertThat(machine.usedBytes()).isEqualTo(800);
+        assertThatThrownBy(() -> again.write(bytes(300, 1), 800)).hasMessage("No space left on device");
+        again.truncate(500);
+        assertThat(machine.usedBytes()).isEqualTo(500);
     }
 
     @Test

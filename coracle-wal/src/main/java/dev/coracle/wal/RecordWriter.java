@@ -106,6 +106,16 @@ final class RecordWriter {
         return position + length;
     }
 
+    /** Up to where the records were handed to the file. */
+    long flushedOffset() {
+        return position - buffer.position();
+    }
+
+    /** Rounds a position up to the end of its page. */
+    static long pageEnd(long position) {
+        return position + PAGE_BYTES - 1 & -PAGE_BYTES;
+    }
+
     /** How many records were written by this. */
     long records() {
         return records;
@@ -179,7 +189,7 @@ final class RecordWriter {
      * dropped from memory, the system reads the page first, and the writer waits for the disk.
      */
     private void fillPage() {
-        long end = Math.min(position + PAGE_BYTES - 1 & -PAGE_BYTES, zerosEnd);
+        long end = Math.min(pageEnd(position), zerosEnd);
         if (end > position) {
             buffer.put(ZEROS, 0, (int) Math.min(end - position, buffer.remaining()));
         }

@@ -54,6 +54,8 @@ public final class WalLogStore implements LogStore {
 
     private static final int COPY_BYTES = 1 << 20;
 
+    private static final byte[] ZEROS = new byte[64 << 10];
+
     /** How much space the first segment takes: a node's first start would wait a third of a second for all of it. */
     private static final int FIRST_BYTES = 1 << 20;
 
@@ -94,8 +96,14 @@ public final class WalLogStore implements LogStore {
     private long durableSnapshotIndex;
     private long durableCommit;
 
-    /** Up to where the segment at hand has its space on the disk. */
-    private long allocatedBytes;
+    /** The length of the segment at hand when it was opened or prepared; 0 if it was made on the spot. */
+    private long preparedBytes;
+
+    /**
+     * Up to where the segment at hand certainly has its space, because this process has written there. A file's length
+     * does not prove that: a segment that was made on the spot has a hole, and so may a copy of any segment.
+     */
+    private long reservedBytes;
 
     private boolean waitsForRoom;
 
@@ -131,8 +139,9 @@ public final class WalLogStore implements LogStore {
         this.places = replay.places();
         this.places.flushed(last, records.end());
         this.syncedOffset = records.end();
-        this.allocatedBytes = last.file().size();
-        this.writer.fillPagesUpTo(allocatedBytes);
+        this.reservedBytes = records.end();
+        this.preparedBytes = last.file().size();
+        this.writer.fillPagesUpTo(preparedBytes);
         this.placeSeenNanos = options.clock().nanoTime();
         this.recovered = recovered;
         this.retainedTerms = List.copyOf(replay.knownTerms());
@@ -349,7 +358,7 @@ public final class WalLogStore implements LogStore {
     }
 
     private static void fillWithZeros(DiskFile file, long from, long to) throws IOException {
-        ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(COPY_BYTES, to - from));
+        ByteBuffer zeros = ByteBuffer.wrap(ZEROS);
         for (long position = from; position < to; position += zeros.limit()) {
             file.write(zeros.clear().limit((int) Math.min(zeros.capacity(), to - position)), position);
         }
@@ -489,15 +498,15 @@ public final class WalLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>There is room in the space that was taken for the segment at hand, in the next segment if that is prepared, or
-     * in what is free on the disk.
+     * <p>There is room in the space that was taken for the segment at hand, in what can still be taken, or in
+     * the next segment if that is prepared.
      */
     @Override
     public boolean makeRoom(long group, long bytes) throws StorageException {
         requireGroup(group);
         requireUsable();
         try {
-            boolean room = writer.offset() + bytes <= allocatedBytes || hasFree(bytes);
+            boolean room = bytes <= reservedBytes - writer.offset() || reserve(bytes);
             if (!room && housekeeping.isReady() && bytes + LARGEST_HEAD_BYTES <= options.segmentBytes()) {
                 Segment full = segments.getLast();
                 syncAll();
@@ -509,12 +518,49 @@ public final class WalLogStore implements LogStore {
             noteRoom(room, bytes);
             return room;
         } catch (IOException e) {
-            throw poison("sync", e);
+            throw poison("make room in", e);
         }
     }
 
+    /**
+     * Takes the space for the next bytes by writing zeros, since others may take what is merely free. The zeros end with the
+     * records' last page and are mostly overwritten before the next sync, so they add hardly any work for the disk.
+     */
+    private boolean reserve(long bytes) throws IOException {
+        DiskFile file = segments.getLast().file();
+        boolean isWithinLength = bytes <= preparedBytes - writer.offset();
+        if (!hasFree(bytes)) {
+            if (!isWithinLength) {
+                return false;
+            } else if (writer.flushedOffset() > syncedOffset) {
+                flush();
+                syncFile(file);
+            }
+        }
+        long end = Math.min(
+                RecordWriter.pageEnd(writer.offset() + bytes), isWithinLength ? preparedBytes : Long.MAX_VALUE);
+        try {
+            fillWithZeros(file, Math.max(reservedBytes, writer.flushedOffset()), end);
+        } catch (IOException e) {
+            if (!isLackOfSpace(e)) {
+                throw e;
+            } else if (writer.flushedOffset() > syncedOffset) {
+                // On NFS the error may be that of those records, and their sync would not report it again.
+                throw new IOException("the disk got full while records were not synced (" + e.getMessage() + ")", e);
+            }
+            return false;
+        }
+        reservedBytes = end;
+        return true;
+    }
+
     private boolean hasFree(long bytes) throws IOException {
-        return disk.usableSpace(directory) >= bytes + GROWTH_RESERVE_BYTES;
+        return disk.usableSpace(directory) - GROWTH_RESERVE_BYTES >= bytes;
+    }
+
+    /** Java reports no error numbers. The text may be translated, and the disk may have room again by now. */
+    private boolean isLackOfSpace(IOException e) throws IOException {
+        return String.valueOf(e.getMessage()).contains("No space left") || !hasFree(0);
     }
 
     private void noteRoom(boolean room, long bytes) {
@@ -699,7 +745,7 @@ public final class WalLogStore implements LogStore {
         durableSnapshotIndex = snapshotIndex;
         durableCommit = state.commit();
         housekeeping.noteSync(mark(false));
-        boolean usedUp = allocatedBytes > 0 && syncedOffset >= allocatedBytes && housekeeping.isReady();
+        boolean usedUp = preparedBytes > 0 && syncedOffset >= preparedBytes && housekeeping.isReady();
         if (usedUp || syncedOffset >= options.segmentBytes()) {
             cut();
         }
@@ -736,16 +782,18 @@ public final class WalLogStore implements LogStore {
         long begin = options.clock().nanoTime();
         Housekeeping.Spare spare = housekeeping.take();
         if (spare == null) {
-            if (disk.usableSpace(directory) < options.segmentBytes()) {
+            // A long write is synced in parts, and its rest was promised room.
+            long needed = LARGEST_HEAD_BYTES + Math.max(0, reservedBytes - syncedOffset);
+            spare = createUnprepared(needed);
+            if (spare == null) {
                 // This segment grows instead, while hasSpace() holds new proposals back.
                 return;
             }
-            spare = Housekeeping.create(disk, directory.resolve(UNPREPARED));
-            // Zeros would take too long now: it has its length, and no space yet.
-            spare.file().truncate(options.segmentBytes());
-            allocatedBytes = 0;
+            preparedBytes = 0;
+            reservedBytes = needed;
         } else {
-            allocatedBytes = options.segmentBytes();
+            preparedBytes = options.segmentBytes();
+            reservedBytes = preparedBytes;
         }
         boolean done = false;
         try {
@@ -759,13 +807,35 @@ public final class WalLogStore implements LogStore {
         }
     }
 
+    /** Makes a segment that has its length, but space for the needed bytes alone: more would take too long. Null without room. */
+    private Housekeeping.@Nullable Spare createUnprepared(long needed) throws IOException {
+        if (disk.usableSpace(directory) < options.segmentBytes()) {
+            return null;
+        }
+        Housekeeping.Spare spare = null;
+        try {
+            spare = Housekeeping.create(disk, directory.resolve(UNPREPARED));
+            fillWithZeros(spare.file(), 0, needed);
+            spare.file().truncate(Math.max(needed, options.segmentBytes()));
+            return spare;
+        } catch (IOException e) {
+            if (spare != null) {
+                SegmentDirectory.close(spare.file());
+            }
+            if (!isLackOfSpace(e)) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
     private void moveTo(Housekeeping.Spare spare) throws IOException {
         Segment full = segments.getLast();
         if (full.file().size() > syncedOffset) {
             full.file().truncate(syncedOffset);
         }
         writer.moveTo(spare.file());
-        writer.fillPagesUpTo(allocatedBytes);
+        writer.fillPagesUpTo(preparedBytes);
         syncedOffset = 0;
         writer.writeChecksum();
         writer.write(RecordType.METADATA, arrayOrNull(metadata));

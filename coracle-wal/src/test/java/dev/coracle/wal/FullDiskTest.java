@@ -101,7 +101,80 @@ final class FullDiskTest {
             store.sync();
             assertThat(log.disk.list(log.wal)).containsExactly(segment(0, 0), segment(1, 8));
             fill();
-            assertThat(store.makeRoom(GROUP, 10)).isFalse();
+            assertThat(store.makeRoom(GROUP, 1_100)).isFalse();
+        }
+        disk.setCapacity(Long.MAX_VALUE);
+        try (WalLogStore store = log.open()) {
+            fill();
+            assertThat(store.makeRoom(GROUP, 1_100)).as("after a restart").isFalse();
+
+            disk.setCapacity(disk.usedBytes() + 5_000);
+            assertThat(store.makeRoom(GROUP, 1_100)).isTrue();
+            store.append(GROUP, HardState.EMPTY, entries(1, 8, 8, 1_000));
+            store.sync();
+        }
+        assertThat(log.recovered().entries()).hasSize(8);
+    }
+
+    /** Another program fills the disk before one of the log's operations, or right after room was granted. */
+    @Test
+    void aDiskThatGetsFullAtAnyMomentIsWaitedFor() throws StorageException {
+        int operations = 0;
+        for (int at = 0; at <= operations; at++) {
+            SimDisk sim = new SimDisk();
+            LogFixture run = new LogFixture(sim.process(), Path.of("/data"), SMALL);
+            int[] count = {0};
+            int fillAt = at;
+            try (WalLogStore store = run.open()) {
+                sim.setFault((operation, path) -> {
+                    if (count[0]++ == fillAt) {
+                        sim.setCapacity(sim.usedBytes());
+                    }
+                });
+                for (int i = 1; i <= 16; i++) {
+                    if (!store.makeRoom(GROUP, 10_200)) {
+                        sim.setCapacity(Long.MAX_VALUE);
+                        assertThat(store.makeRoom(GROUP, 10_200)).isTrue();
+                    }
+                    store.append(GROUP, state(1, 1, 0), List.of(entry(1, i, 10_000)));
+                    store.sync();
+                }
+            }
+            operations = count[0];
+            sim.clearFault();
+            sim.setCapacity(Long.MAX_VALUE);
+            assertThat(run.recovered().entries()).as("full at %d", at).isEqualTo(entries(1, 1, 16, 10_000));
+        }
+    }
+
+    @Test
+    void aWriteKeepsItsRoomIfASegmentIsBegunInItsMiddle() throws IOException, StorageException {
+        try (WalLogStore store = log.open()) {
+            assertThat(store.makeRoom(GROUP, 9 * 10_200)).isTrue();
+            store.append(GROUP, state(1, 1, 0), entries(1, 1, 7, 10_000));
+            store.sync();
+            assertThat(log.disk.list(log.wal)).containsExactly(segment(0, 0), segment(1, 8));
+            fill();
+            store.append(GROUP, HardState.EMPTY, entries(1, 8, 9, 10_000));
+            store.sync();
+        }
+        disk.setCapacity(Long.MAX_VALUE);
+        assertThat(log.recovered().entries()).isEqualTo(entries(1, 1, 9, 10_000));
+    }
+
+    @Test
+    void takingSpaceFailsForGoodIfTheErrorMayBeThatOfUnsyncedRecords() throws StorageException {
+        try (WalLogStore store = log.open()) {
+            store.append(GROUP, state(1, 1, 0), entries(1, 1, 1, 10));
+            store.sync();
+            store.append(GROUP, state(1, 1, 1), List.of());
+            store.sync();
+            disk.setFault((operation, path) -> {
+                throw new IOException("No space left on device");
+            });
+            assertThatThrownBy(() -> store.makeRoom(GROUP, 10_000)).isInstanceOf(StorageException.class);
+            disk.clearFault();
+            assertThatThrownBy(store::sync).isInstanceOf(StorageException.class);
         }
     }
 

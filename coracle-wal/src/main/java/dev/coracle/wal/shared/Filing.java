@@ -40,7 +40,7 @@ final class Filing {
     /** The images that this round has taken, by key. A group gives its image only once. */
     private final Map<Long, GroupImage> images = new TreeMap<>();
 
-    /** The keys whose files could not be written the last time. */
+    /** The keys whose files could not be written in the last round. */
     private final Set<Long> unwritable = new HashSet<>();
 
     private final AtomicLong filedGroups = new AtomicLong();
@@ -103,6 +103,7 @@ final class Filing {
             GroupImage image = imageOf(group, round);
             Append append = image == null ? null : new Append(group, image);
             if (append == null || append.bytes < options.minFilingBytes() || group.failure() != null) {
+                unwritable.remove(group.key());
                 rest.remove();
             } else if (files.hasRoomFor(bytes + append.bytes)) {
                 batch.add(append);

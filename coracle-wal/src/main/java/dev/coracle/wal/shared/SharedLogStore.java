@@ -216,9 +216,16 @@ public final class SharedLogStore implements LogStore {
         }
     }
 
-    /** Durably deletes a group's log, also if the group has failed. Housekeeping then deletes its directory. */
+    /**
+     * Durably deletes a group's log, also if the group has failed. Housekeeping then deletes its directory.
+     *
+     * @throws StorageException also if the journal has no room for the record, which changes nothing
+     */
     public synchronized void drop(long group) throws StorageException {
         requireUsable();
+        if (!find(group).isDropped() && !journal.makeRoom(JournalRecords.HEAD_BYTES)) {
+            throw new StorageException("the disk is full");
+        }
         GroupLog log = groups.computeIfAbsent(group, key -> new GroupLog(key, housekeeping.round()));
         if (!log.isDropped()) {
             try {

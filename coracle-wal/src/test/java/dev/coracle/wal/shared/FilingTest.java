@@ -3,6 +3,7 @@ package dev.coracle.wal.shared;
 import static dev.coracle.contracts.Samples.entries;
 import static dev.coracle.contracts.Samples.state;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.contracts.Recovered;
 import dev.coracle.node.StorageException;
@@ -98,6 +99,24 @@ final class FilingTest {
 
         assertThat(syncs).hasValue(GROUPS + 1);
         assertFiledExcept(-1);
+    }
+
+    @Test
+    void aFullDiskRefusesADropAndLeavesTheLogUsable() throws StorageException {
+        SharedFixture roomy = new SharedFixture(new SharedLogOptions(SharedFixture.JOURNAL, 1 << 20, 20_000, 300));
+        SharedLogStore store = beginRound(roomy);
+        roomy.sim.setCapacity(roomy.sim.usedBytes());
+        for (long term = 2; store.makeRoom(0, 0); term++) {
+            store.append(0, state(term, 0, 1), List.of());
+            store.sync();
+        }
+
+        assertThatThrownBy(() -> store.drop(3)).hasMessage("the disk is full");
+
+        assertNothingIsLost(store);
+        roomy.sim.setCapacity(Long.MAX_VALUE);
+        store.drop(3);
+        assertThat(store.groups()).doesNotContain(3L);
     }
 
     @Test
