@@ -197,5 +197,10 @@ public enum Invariant {
     /** A replica that is closed, whose state machine fails or whose files are damaged does not stop its host or another replica. */
     REPLICAS_FAIL_ALONE,
     /** After all faults have ended, hosts that are asked to balance their leaders lead equally many groups, give or take one. */
-    LEADERS_SPREAD
+    LEADERS_SPREAD,
+    /**
+     * A running member does not stop because its log or its list of members finds the disk full. It may stop if the disk gets
+     * full just while the log reserves space behind records that are not synced.
+     */
+    FULL_DISKS_WAIT
 }

@@ -51,6 +51,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final String SNAPSHOTS = "snap";
 
+    /** A disk with less free space counts as full. */
+    private static final int FULL_BYTES = 64 << 10;
+
     /** Null for an in-memory node, as is {@link #lock}. */
     private final @Nullable Disk disk;
 
@@ -271,6 +274,15 @@ public final class DataDirectory implements AutoCloseable {
             return least;
         } catch (IOException e) {
             return -1;
+        }
+    }
+
+    /** Tells whether a failure to write the cluster file may be due to a lack of space. */
+    public boolean isFull() {
+        try {
+            return disk != null && disk.usableSpace(path) < FULL_BYTES;
+        } catch (IOException e) {
+            return false;
         }
     }
 

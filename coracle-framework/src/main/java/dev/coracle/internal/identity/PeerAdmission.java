@@ -194,7 +194,9 @@ public final class PeerAdmission implements Admission {
             responder.answer(new byte[0]);
         } catch (StorageException e) {
             responder.unknown(String.valueOf(e.getMessage()));
-            lifecycle.fail(e);
+            if (!directory.isFull()) {
+                lifecycle.fail(e);
+            }
         }
     }
 }

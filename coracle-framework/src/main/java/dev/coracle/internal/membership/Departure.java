@@ -100,7 +100,8 @@ public final class Departure {
         try {
             storage.markLeft();
         } catch (StorageException e) {
-            lifecycle.fail(e);
+            lifecycle.fail(
+                    new StorageException(Ids.nameOf(id) + " was removed from the cluster, but " + e.getMessage(), e));
             return;
         }
         // A requested departure is reported as LEFT, whether the log or the leader confirms it first.

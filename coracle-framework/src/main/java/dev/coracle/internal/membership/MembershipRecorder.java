@@ -1,8 +1,10 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.World;
+import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
@@ -15,9 +17,13 @@ import dev.coracle.node.StorageException;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Writes the applied membership to the cluster file, so that a restarted member finds the others. */
 public final class MembershipRecorder {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -29,6 +35,9 @@ public final class MembershipRecorder {
     private final AtomicBoolean persisting = new AtomicBoolean();
 
     private final CompletableFuture<Done> membershipApplied = new CompletableFuture<>();
+
+    /** Whether a full disk has refused the last write. Used only by the worker. */
+    private boolean waitsForRoom;
 
     public MembershipRecorder(
             NodeSlot node,
@@ -90,8 +99,28 @@ public final class MembershipRecorder {
                 membershipApplied.complete(Done.DONE);
                 protocol.announce();
             }
+            waitsForRoom = false;
         } catch (StorageException e) {
-            lifecycle.fail(e);
+            // In raftify's dialect, the file holds what a snapshot does not, such as the removed ids.
+            if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
+                retryLater(protocol, e);
+            } else {
+                lifecycle.fail(e);
+            }
+        }
+    }
+
+    /** The member goes on meanwhile. The log has the membership too, and a crash could leave the old file as well. */
+    private void retryLater(RootProtocol protocol, StorageException cause) {
+        if (!waitsForRoom) {
+            waitsForRoom = true;
+            LOG.warn(
+                    "{} is on a full disk, and records the list of members once there is room: {}",
+                    directory.path(),
+                    String.valueOf(cause.getCause()));
+        }
+        if (persisting.compareAndSet(false, true)) {
+            worker.schedule(() -> persist(protocol), timing.electionNanos());
         }
     }
 }

@@ -31,6 +31,12 @@ final class HostBugs {
                     "group.append(0, in.state(), List.of());",
                     "in.state();"),
             new Mutant(
+                    "a full disk stops a host that records its members",
+                    "FULL_DISKS_WAIT",
+                    "internal/membership/MembershipRecorder.java",
+                    "directory.isFull() &&",
+                    "!directory.isFull() &&"),
+            new Mutant(
                     "a key's checksum is taken as signed",
                     "REQUESTS_REACH_THEIR_GROUP",
                     "Shards.java",

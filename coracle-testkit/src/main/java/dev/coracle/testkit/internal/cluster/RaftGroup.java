@@ -42,6 +42,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private static final long WATCH_NANOS = 700_000_000;
     private static final long MAX_PENDING_BYTES = 64 << 20;
     private static final int MAX_OUTSTANDING_WRITES = 4_096;
+
+    /** The reason of a member that could not write its log or its cluster file for lack of space. */
+    private static final Pattern FULL_DISK =
+            Pattern.compile("(cannot grow|^cannot write \\S*cluster): (\\S*Exception: )?No space left");
 
     /** What the simulation tracks about the group's member on one host. */
     private final class MemberState {
@@ -209,6 +214,9 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         boolean skippable = skips.onStop(processes.host(host), reason.text(), cause);
         if (reason.kind() == StopReason.Kind.FAILED && !skippable && !environment) {
             processes.violated(Invariant.OWN_INVARIANTS, address + " stops: " + cause, cause);
+        }
+        if (FULL_DISK.matcher(reason.text()).find()) {
+            processes.violated(Invariant.FULL_DISKS_WAIT, address + " stops: " + reason.text(), cause);
         }
         if (!isDamaged(host) && reason.text().contains(DiskMachines.DAMAGE)) {
             processes.violated(Invariant.SOUND_DISK_ACCEPTED, address + " stops: " + reason.text(), cause);
