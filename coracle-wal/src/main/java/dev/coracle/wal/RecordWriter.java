@@ -92,12 +92,13 @@ final class RecordWriter {
         zerosEnd = end;
     }
 
-    /** Goes on at the start of another file. What was written before must have been flushed. */
-    void moveTo(DiskFile next) {
+    /** Goes on at an offset of another file, with the checksum up to there. What was written must have been flushed. */
+    void moveTo(DiskFile next, long offset, int checksumSoFar) {
         int waiting = buffer.position() + length;
         Check.that(waiting == 0, "%d bytes were not flushed", waiting);
         file = next;
-        position = 0;
+        position = offset;
+        checksum.start(checksumSoFar);
         zerosEnd = 0;
     }
 

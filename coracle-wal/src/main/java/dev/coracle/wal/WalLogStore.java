@@ -506,20 +506,24 @@ public final class WalLogStore implements LogStore {
         requireGroup(group);
         requireUsable();
         try {
-            boolean room = bytes <= reservedBytes - writer.offset() || reserve(bytes);
+            boolean room = hasRoom(bytes);
             if (!room && housekeeping.isReady() && bytes + LARGEST_HEAD_BYTES <= options.segmentBytes()) {
                 Segment full = segments.getLast();
                 syncAll();
                 if (segments.getLast().equals(full)) {
                     cut();
                 }
-                room = true;
+                room = hasRoom(bytes);
             }
             noteRoom(room, bytes);
             return room;
         } catch (IOException e) {
             throw poison("make room in", e);
         }
+    }
+
+    private boolean hasRoom(long bytes) throws IOException {
+        return bytes <= reservedBytes - writer.offset() || reserve(bytes);
     }
 
     /**
@@ -558,9 +562,14 @@ public final class WalLogStore implements LogStore {
         return disk.usableSpace(directory) - GROWTH_RESERVE_BYTES >= bytes;
     }
 
-    /** Java reports no error numbers. The text may be translated, and the disk may have room again by now. */
+    /** Neither sign suffices alone: the text may be translated, and the disk may have room again by now. */
     private boolean isLackOfSpace(IOException e) throws IOException {
-        return String.valueOf(e.getMessage()).contains("No space left") || !hasFree(0);
+        return saysNoSpace(e) || !hasFree(0);
+    }
+
+    /** Java reports no error numbers. */
+    private static boolean saysNoSpace(IOException e) {
+        return String.valueOf(e.getMessage()).contains("No space left");
     }
 
     private void noteRoom(boolean room, long bytes) {
@@ -797,9 +806,12 @@ public final class WalLogStore implements LogStore {
         }
         boolean done = false;
         try {
-            moveTo(spare);
-            done = true;
-            options.observer().onSegmentCut(options.clock().nanoTime() - begin, segments.size());
+            done = moveTo(spare);
+            if (done) {
+                options.observer().onSegmentCut(options.clock().nanoTime() - begin, segments.size());
+            } else {
+                disk.delete(spare.path());
+            }
         } finally {
             if (!done) {
                 SegmentDirectory.close(spare.file());
@@ -829,12 +841,15 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    private void moveTo(Housekeeping.Spare spare) throws IOException {
+    /** Returns false, and stays in the old segment, if the disk has no room for the new one's name. */
+    private boolean moveTo(Housekeeping.Spare spare) throws IOException {
         Segment full = segments.getLast();
+        long end = syncedOffset;
+        int checksum = writer.checksum();
         if (full.file().size() > syncedOffset) {
             full.file().truncate(syncedOffset);
         }
-        writer.moveTo(spare.file());
+        writer.moveTo(spare.file(), 0, checksum);
         writer.fillPagesUpTo(preparedBytes);
         syncedOffset = 0;
         writer.writeChecksum();
@@ -847,10 +862,23 @@ public final class WalLogStore implements LogStore {
         syncFile(spare.file());
         SegmentName name = new SegmentName(full.name().sequence() + 1, lastIndex + 1);
         Path path = directory.resolve(name.fileName());
-        disk.rename(spare.path(), path);
+        try {
+            disk.rename(spare.path(), path);
+        } catch (IOException e) {
+            // After an I/O error, POSIX leaves open whether the file was renamed.
+            if (!saysNoSpace(e)) {
+                throw e;
+            }
+            writer.moveTo(full.file(), end, checksum);
+            syncedOffset = end;
+            reservedBytes = end;
+            preparedBytes = 0;
+            return false;
+        }
         disk.syncDirectory(directory);
         segments.addLast(new Segment(name, path, spare.file()));
         housekeeping.noteSync(mark(false));
+        return true;
     }
 
     private StorageException poison(String what, IOException cause) {

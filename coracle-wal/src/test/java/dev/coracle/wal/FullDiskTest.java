@@ -162,6 +162,33 @@ final class FullDiskTest {
         assertThat(log.recovered().entries()).isEqualTo(entries(1, 1, 9, 10_000));
     }
 
+    /** A directory needs another block now and then. */
+    @Test
+    void aSegmentWhoseNameFindsNoRoomIsGivenUp() throws IOException, StorageException {
+        try (WalLogStore store = log.open()) {
+            prepare(store);
+            store.append(GROUP, state(1, 1, 0), entries(1, 1, 6, 10_000));
+            fill();
+            disk.setFault((operation, path) -> {
+                if (operation == Operation.RENAME) {
+                    throw new IOException("No space left on device");
+                }
+            });
+            assertThat(store.makeRoom(GROUP, 10_200)).isFalse();
+
+            disk.setCapacity(Long.MAX_VALUE);
+            store.append(GROUP, HardState.EMPTY, entries(1, 7, 8, 10_000));
+            store.sync();
+            assertThat(log.disk.list(log.wal)).containsExactly(segment(0, 0));
+
+            disk.clearFault();
+            store.append(GROUP, HardState.EMPTY, entries(1, 9, 9, 10_000));
+            store.sync();
+            assertThat(log.disk.list(log.wal)).containsExactly(segment(0, 0), segment(1, 10));
+        }
+        assertThat(log.recovered().entries()).isEqualTo(entries(1, 1, 9, 10_000));
+    }
+
     @Test
     void takingSpaceFailsForGoodIfTheErrorMayBeThatOfUnsyncedRecords() throws StorageException {
         try (WalLogStore store = log.open()) {

@@ -57,8 +57,8 @@ final class HarnessBugs {
                     "the directory is not synced when a segment gets its name",
                     DURABLE,
                     "wal/WalLogStore.java",
-                    "disk.rename(spare.path(), path);\n        disk.syncDirectory(directory);",
-                    "disk.rename(spare.path(), path);"),
+                    "disk.syncDirectory(directory);\n        segments.addLast(",
+                    "segments.addLast("),
             new Mutant(
                     "what a process left in the cache counts as durable",
                     DURABLE,
