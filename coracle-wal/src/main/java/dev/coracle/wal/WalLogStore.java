@@ -836,6 +836,8 @@ public final class WalLogStore implements LogStore {
             }
             if (!isLackOfSpace(e)) {
                 throw e;
+            } else if (spare != null) {
+                disk.delete(spare.path());
             }
             return null;
         }

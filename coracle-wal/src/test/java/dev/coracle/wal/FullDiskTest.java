@@ -116,9 +116,9 @@ final class FullDiskTest {
         assertThat(log.recovered().entries()).hasSize(8);
     }
 
-    /** Another program fills the disk before one of the log's operations, or right after room was granted. */
+    /** Another program fills the disk before one of the log's operations. */
     @Test
-    void aDiskThatGetsFullAtAnyMomentIsWaitedFor() throws StorageException {
+    void aDiskThatGetsFullAtAnyMomentIsWaitedFor() throws IOException, StorageException {
         int operations = 0;
         for (int at = 0; at <= operations; at++) {
             SimDisk sim = new SimDisk();
@@ -133,6 +133,7 @@ final class FullDiskTest {
                 });
                 for (int i = 1; i <= 16; i++) {
                     if (!store.makeRoom(GROUP, 10_200)) {
+                        assertThat(run.disk.list(run.wal)).doesNotContain("new.tmp");
                         sim.setCapacity(Long.MAX_VALUE);
                         assertThat(store.makeRoom(GROUP, 10_200)).isTrue();
                     }
