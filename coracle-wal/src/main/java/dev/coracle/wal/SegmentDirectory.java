@@ -4,6 +4,7 @@ import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,6 +14,11 @@ import java.util.List;
 final class SegmentDirectory {
     /** What the names of files end with that nobody needs after a crash: etcd ignores them too. */
     static final String TEMPORARY_SUFFIX = ".tmp";
+
+    /** The name under which a segment is made that was not prepared; the prepared ones are called by numbers. */
+    static final String UNPREPARED = "new" + TEMPORARY_SUFFIX;
+
+    private static final byte[] ZEROS = new byte[64 << 10];
 
     private SegmentDirectory() {}
 
@@ -94,5 +100,20 @@ final class SegmentDirectory {
     static Path parentOf(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         return parent == null ? path.toAbsolutePath() : parent;
+    }
+
+    static void requireSpace(Disk disk, Path directory, long bytes, String what) throws IOException, StorageException {
+        long usable = disk.usableSpace(directory);
+        if (usable < bytes) {
+            throw new StorageException("the disk of " + directory + " has no room for " + what + ": " + usable
+                    + " bytes are left. Free at least " + (bytes - usable) + " more, then start again");
+        }
+    }
+
+    static void fillWithZeros(DiskFile file, long from, long to) throws IOException {
+        ByteBuffer zeros = ByteBuffer.wrap(ZEROS);
+        for (long position = from; position < to; position += zeros.limit()) {
+            file.write(zeros.clear().limit((int) Math.min(zeros.capacity(), to - position)), position);
+        }
     }
 }

@@ -1,7 +1,6 @@
 package dev.coracle.wal;
 
 import dev.coracle.node.Agent;
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.LogStore;
@@ -13,7 +12,6 @@ import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -52,13 +50,6 @@ public final class WalLogStore implements LogStore {
     /** What the copy of a segment whose tail is cut ends with, and a snapshot that is damaged. */
     static final String BROKEN_SUFFIX = ".broken";
 
-    private static final int COPY_BYTES = 1 << 20;
-
-    private static final byte[] ZEROS = new byte[64 << 10];
-
-    /** How much space the first segment takes: a node's first start would wait a third of a second for all of it. */
-    private static final int FIRST_BYTES = 1 << 20;
-
     /** How long a removed log may be written and acknowledged: looking takes a tenth of a short sync. */
     static final long PLACE_NANOS = 10_000_000;
 
@@ -67,9 +58,6 @@ public final class WalLogStore implements LogStore {
 
     /** What the head of a segment takes at most: a checksum, the metadata, a state. */
     private static final int LARGEST_HEAD_BYTES = 1024;
-
-    /** The name under which a segment is made that was not prepared; the prepared ones are called by numbers. */
-    private static final String UNPREPARED = "new" + SegmentDirectory.TEMPORARY_SUFFIX;
 
     private final Disk disk;
     private final Path directory;
@@ -119,7 +107,7 @@ public final class WalLogStore implements LogStore {
     private boolean closed;
     private volatile @Nullable StorageException failure;
 
-    private WalLogStore(
+    WalLogStore(
             Disk disk,
             Path directory,
             WalOptions options,
@@ -167,200 +155,20 @@ public final class WalLogStore implements LogStore {
      */
     public static WalLogStore open(Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options)
             throws StorageException {
-        List<Segment> segments;
-        try {
-            if (!holdsSegments(disk, directory)) {
-                create(disk, directory, options);
-            }
-            segments = SegmentDirectory.lock(disk, directory, SegmentDirectory.names(disk, directory));
-        } catch (IOException e) {
-            throw Damage.failed("open", directory, e);
-        }
+        return WalOpening.open(disk, directory, snapshots, options);
+    }
+
+    /** Durably records the recovered snapshot again, behind one whose reception was interrupted. A failure ends housekeeping. */
+    void repeatSnapshot(SnapshotMetadata snapshot) throws IOException {
         boolean done = false;
         try {
-            WalLogStore store = open(disk, directory, snapshots, options, segments);
+            writer.write(RecordType.SNAPSHOT, SnapshotRecordCodec.INSTANCE.encode(snapshot));
+            syncAll();
             done = true;
-            return store;
-        } catch (IOException e) {
-            throw Damage.failed("open", directory, e);
         } finally {
             if (!done) {
-                SegmentDirectory.closeAll(segments);
+                housekeeping.close(null);
             }
-        }
-    }
-
-    private static WalLogStore open(
-            Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options, List<Segment> segments)
-            throws IOException, StorageException {
-        SyncedMark mark = SyncedFile.read(disk, directory);
-        ChainReader records = new ChainReader(segments, options.maxBatchBytes(), mark);
-        LogReplay replay = new LogReplay(records, segments.get(0).name());
-        replay.run();
-        if (options.metadata() != null && !options.metadata().equals(records.metadata())) {
-            throw new StorageException(directory + " is the log of another node: its metadata are "
-                    + ChainReader.text(records.metadata()) + " and must be " + ChainReader.text(options.metadata())
-                    + ". Give this node its own directory");
-        }
-        List<EntryId> damagedSnapshots = new ArrayList<>();
-        Recovered recovered = replay.recover(snapshots, damagedSnapshots);
-
-        // Only now that nothing is refused any more may anything be changed.
-        SegmentDirectory.deleteTemporaries(disk, directory);
-        snapshots.deleteTemporaries();
-        for (EntryId damaged : damagedSnapshots) {
-            snapshots.setAside(damaged);
-        }
-        SyncedMark own = records.ownMark();
-        if (own == null && !isNew(records, recovered)) {
-            LOG.warn(
-                    "{} was last written by another program, or lost {}: what is behind its damage, if there is any, says"
-                            + " less than usual about whether a crash left it",
-                    directory,
-                    SyncedFile.pathOf(directory));
-        }
-        Segment last = segments.get(segments.size() - 1);
-        TornTail tail = records.tornTail();
-        if (tail != null) {
-            cutTail(disk, last, tail);
-        }
-        // What was read may be in the system's cache only: if the process before died without the machine, and also if
-        // a sync of it failed, after which the system takes the pages for written. So they are written again.
-        rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());
-        last.file().sync();
-        disk.syncDirectory(directory);
-        disk.syncDirectory(SegmentDirectory.parentOf(directory));
-        WalLogStore store = new WalLogStore(disk, directory, options, segments, records, replay, recovered);
-        boolean done = false;
-        try {
-            if (replay.endsInterrupted()) {
-                store.writer.write(RecordType.SNAPSHOT, SnapshotRecordCodec.INSTANCE.encode(recovered.snapshot()));
-                store.syncAll();
-            }
-            done = true;
-            return store;
-        } finally {
-            if (!done) {
-                store.housekeeping.close(null);
-            }
-        }
-    }
-
-    private static boolean isNew(ChainReader records, Recovered recovered) {
-        return records.segment().name().equals(SegmentName.FIRST)
-                && recovered.hardState().isEmpty()
-                && recovered.lastIndex() == 0;
-    }
-
-    private static void rewrite(DiskFile file, long from, long to) throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(COPY_BYTES, to - from));
-        for (long position = from; position < to; position += buffer.limit()) {
-            buffer.clear().limit((int) Math.min(buffer.capacity(), to - position));
-            file.read(buffer, position);
-            file.write(buffer.flip(), position);
-        }
-    }
-
-    private static boolean holdsSegments(Disk disk, Path directory) throws IOException, StorageException {
-        List<String> names = new ArrayList<>(Directories.contents(disk, directory));
-        if (names.stream().anyMatch(name -> SegmentName.parse(name) != null)) {
-            return true;
-        }
-        names.removeIf(name -> name.endsWith(SegmentDirectory.TEMPORARY_SUFFIX));
-        if (!names.isEmpty()) {
-            throw new StorageException(directory + " holds no log, but files: expected segments like "
-                    + SegmentName.FIRST.fileName() + " or nothing, found " + names.get(0)
-                    + ". Give the log a directory of its own, or restore its segments");
-        }
-        return false;
-    }
-
-    /**
-     * Writes the first segment under a temporary name and renames it, so that a log is there whole or not at all. The
-     * directory stays in its place, since it may be a link or a mount point.
-     */
-    private static void create(Disk disk, Path directory, WalOptions options) throws IOException, StorageException {
-        deleteUnfinished(disk, directory);
-        disk.createDurably(directory);
-        Path path = directory.resolve(UNPREPARED);
-        // The lock is held until the segment has its name, or another process could take it for an unfinished one.
-        try (DiskFile file = disk.open(path, disk.exists(path) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
-            if (!file.tryLock() || holdsSegments(disk, directory)) {
-                throw Damage.inUse(directory);
-            }
-            file.truncate(0);
-            SyncedFile.delete(disk, directory);
-            requireSpace(disk, directory, options.segmentBytes(), "the first segment of " + directory);
-            fillWithZeros(file, 0, Math.min(FIRST_BYTES, options.segmentBytes()));
-            RecordWriter writer = new RecordWriter(file, 0, 0);
-            writer.writeChecksum();
-            writer.write(RecordType.METADATA, arrayOrNull(options.metadata()));
-            writer.write(RecordType.SNAPSHOT, SnapshotRecordCodec.INSTANCE.encode(SnapshotMetadata.EMPTY));
-            writer.flush();
-            file.sync();
-            disk.rename(path, directory.resolve(SegmentName.FIRST.fileName()));
-            disk.syncDirectory(directory);
-        }
-    }
-
-    /** Deletes the directory beside the log in which etcd and older versions build one. */
-    private static void deleteUnfinished(Disk disk, Path directory) throws IOException, StorageException {
-        Path building = directory.resolveSibling(directory.getFileName() + SegmentDirectory.TEMPORARY_SUFFIX);
-        if (!disk.exists(building) || disk.attributes(building).kind() != Disk.Attributes.Kind.DIRECTORY) {
-            return;
-        }
-        for (String name : disk.list(building)) {
-            Path path = building.resolve(name);
-            try (DiskFile file = disk.open(path, Disk.Mode.WRITE)) {
-                if (!file.tryLock()) {
-                    throw Damage.inUse(directory);
-                }
-                disk.delete(path);
-            }
-        }
-        disk.delete(building);
-    }
-
-    private static void requireSpace(Disk disk, Path directory, long bytes, String what)
-            throws IOException, StorageException {
-        long usable = disk.usableSpace(directory);
-        if (usable < bytes) {
-            throw new StorageException("the disk of " + directory + " has no room for " + what + ": " + usable
-                    + " bytes are left. Free at least " + (bytes - usable) + " more, then start again");
-        }
-    }
-
-    private static void cutTail(Disk disk, Segment last, TornTail tail) throws IOException, StorageException {
-        Path copy = last.path().resolveSibling(last.name().fileName() + BROKEN_SUFFIX);
-        long end = tail.offset() + tail.bytes();
-        if (!disk.exists(copy)) {
-            requireSpace(
-                    disk, SegmentDirectory.parentOf(copy), end, "a copy of " + last.path() + ", whose end is torn");
-        }
-        try (DiskFile file = disk.open(copy, Disk.Mode.CREATE_OR_TRUNCATE)) {
-            ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(COPY_BYTES, end));
-            for (long position = 0; position < end; position += buffer.limit()) {
-                buffer.clear().limit((int) Math.min(buffer.capacity(), end - position));
-                last.file().read(buffer, position);
-                file.write(buffer.flip(), position);
-            }
-            file.sync();
-        }
-        disk.syncDirectory(SegmentDirectory.parentOf(copy));
-        // Where the file is long enough for another length behind it the tail is overwritten, so that no space that was
-        // taken is given back.
-        if (end <= last.file().size() - SegmentReader.LENGTH_BYTES) {
-            fillWithZeros(last.file(), tail.offset(), end);
-        } else {
-            last.file().truncate(tail.offset());
-        }
-        LOG.warn("cut a torn tail, which a crash leaves and nobody was promised: {}; kept as {}", tail, copy);
-    }
-
-    private static void fillWithZeros(DiskFile file, long from, long to) throws IOException {
-        ByteBuffer zeros = ByteBuffer.wrap(ZEROS);
-        for (long position = from; position < to; position += zeros.limit()) {
-            file.write(zeros.clear().limit((int) Math.min(zeros.capacity(), to - position)), position);
         }
     }
 
@@ -544,7 +352,7 @@ public final class WalLogStore implements LogStore {
         long end = Math.min(
                 RecordWriter.pageEnd(writer.offset() + bytes), isWithinLength ? preparedBytes : Long.MAX_VALUE);
         try {
-            fillWithZeros(file, Math.max(reservedBytes, writer.flushedOffset()), end);
+            SegmentDirectory.fillWithZeros(file, Math.max(reservedBytes, writer.flushedOffset()), end);
         } catch (IOException e) {
             if (!isLackOfSpace(e)) {
                 throw e;
@@ -826,8 +634,8 @@ public final class WalLogStore implements LogStore {
         }
         Housekeeping.Spare spare = null;
         try {
-            spare = Housekeeping.create(disk, directory.resolve(UNPREPARED));
-            fillWithZeros(spare.file(), 0, needed);
+            spare = Housekeeping.create(disk, directory.resolve(SegmentDirectory.UNPREPARED));
+            SegmentDirectory.fillWithZeros(spare.file(), 0, needed);
             spare.file().truncate(Math.max(needed, options.segmentBytes()));
             return spare;
         } catch (IOException e) {
@@ -912,7 +720,7 @@ public final class WalLogStore implements LogStore {
                 "a record of " + segments.getLast().path() + " was written by half: " + cause + ". Start again", cause);
     }
 
-    private static byte @Nullable [] arrayOrNull(@Nullable Bytes bytes) {
+    static byte @Nullable [] arrayOrNull(@Nullable Bytes bytes) {
         return bytes == null ? null : bytes.array();
     }
 }

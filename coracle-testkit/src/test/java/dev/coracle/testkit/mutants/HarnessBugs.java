@@ -62,7 +62,7 @@ final class HarnessBugs {
             new Mutant(
                     "what a process left in the cache counts as durable",
                     DURABLE,
-                    "wal/WalLogStore.java",
+                    "wal/WalOpening.java",
                     "rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());",
                     ""),
             new Mutant(
@@ -92,7 +92,7 @@ final class HarnessBugs {
             new Mutant(
                     "a torn tail is not cut",
                     KEPT,
-                    "wal/WalLogStore.java",
+                    "wal/WalOpening.java",
                     "if (tail != null) {\n            cutTail",
                     "if (tail != null && tail.bytes() < 0) {\n            cutTail"),
             new Mutant(

@@ -1,0 +1,137 @@
+package dev.coracle.wal;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens a log: reads all of it, refuses what is damaged, cuts a torn tail, and makes the rest durable. */
+final class WalOpening {
+    private static final Logger LOG = LoggerFactory.getLogger(WalLogStore.class);
+    private static final int COPY_BYTES = 1 << 20;
+
+    private WalOpening() {}
+
+    /** See {@link WalLogStore#open}. */
+    static WalLogStore open(Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options)
+            throws StorageException {
+        List<Segment> segments;
+        try {
+            if (!WalCreation.holdsSegments(disk, directory)) {
+                WalCreation.create(disk, directory, options);
+            }
+            segments = SegmentDirectory.lock(disk, directory, SegmentDirectory.names(disk, directory));
+        } catch (IOException e) {
+            throw Damage.failed("open", directory, e);
+        }
+        boolean done = false;
+        try {
+            WalLogStore store = open(disk, directory, snapshots, options, segments);
+            done = true;
+            return store;
+        } catch (IOException e) {
+            throw Damage.failed("open", directory, e);
+        } finally {
+            if (!done) {
+                SegmentDirectory.closeAll(segments);
+            }
+        }
+    }
+
+    private static WalLogStore open(
+            Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options, List<Segment> segments)
+            throws IOException, StorageException {
+        SyncedMark mark = SyncedFile.read(disk, directory);
+        ChainReader records = new ChainReader(segments, options.maxBatchBytes(), mark);
+        LogReplay replay = new LogReplay(records, segments.get(0).name());
+        replay.run();
+        if (options.metadata() != null && !options.metadata().equals(records.metadata())) {
+            throw new StorageException(directory + " is the log of another node: its metadata are "
+                    + ChainReader.text(records.metadata()) + " and must be " + ChainReader.text(options.metadata())
+                    + ". Give this node its own directory");
+        }
+        List<EntryId> damagedSnapshots = new ArrayList<>();
+        LogStore.Recovered recovered = replay.recover(snapshots, damagedSnapshots);
+
+        // Only now that nothing is refused any more may anything be changed.
+        SegmentDirectory.deleteTemporaries(disk, directory);
+        snapshots.deleteTemporaries();
+        for (EntryId damaged : damagedSnapshots) {
+            snapshots.setAside(damaged);
+        }
+        SyncedMark own = records.ownMark();
+        if (own == null && !isNew(records, recovered)) {
+            LOG.warn(
+                    "{} was last written by another program, or lost {}: what is behind its damage, if there is any, says"
+                            + " less than usual about whether a crash left it",
+                    directory,
+                    SyncedFile.pathOf(directory));
+        }
+        Segment last = segments.get(segments.size() - 1);
+        TornTail tail = records.tornTail();
+        if (tail != null) {
+            cutTail(disk, last, tail);
+        }
+        // What was read may be in the system's cache only: if the process before died without the machine, and also if
+        // a sync of it failed, after which the system takes the pages for written. So they are written again.
+        rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());
+        last.file().sync();
+        disk.syncDirectory(directory);
+        disk.syncDirectory(SegmentDirectory.parentOf(directory));
+        WalLogStore store = new WalLogStore(disk, directory, options, segments, records, replay, recovered);
+        if (replay.endsInterrupted()) {
+            store.repeatSnapshot(recovered.snapshot());
+        }
+        return store;
+    }
+
+    private static boolean isNew(ChainReader records, LogStore.Recovered recovered) {
+        return records.segment().name().equals(SegmentName.FIRST)
+                && recovered.hardState().isEmpty()
+                && recovered.lastIndex() == 0;
+    }
+
+    private static void rewrite(DiskFile file, long from, long to) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(COPY_BYTES, to - from));
+        for (long position = from; position < to; position += buffer.limit()) {
+            buffer.clear().limit((int) Math.min(buffer.capacity(), to - position));
+            file.read(buffer, position);
+            file.write(buffer.flip(), position);
+        }
+    }
+
+    private static void cutTail(Disk disk, Segment last, TornTail tail) throws IOException, StorageException {
+        Path copy = last.path().resolveSibling(last.name().fileName() + WalLogStore.BROKEN_SUFFIX);
+        long end = tail.offset() + tail.bytes();
+        if (!disk.exists(copy)) {
+            SegmentDirectory.requireSpace(
+                    disk, SegmentDirectory.parentOf(copy), end, "a copy of " + last.path() + ", whose end is torn");
+        }
+        try (DiskFile file = disk.open(copy, Disk.Mode.CREATE_OR_TRUNCATE)) {
+            ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(COPY_BYTES, end));
+            for (long position = 0; position < end; position += buffer.limit()) {
+                buffer.clear().limit((int) Math.min(buffer.capacity(), end - position));
+                last.file().read(buffer, position);
+                file.write(buffer.flip(), position);
+            }
+            file.sync();
+        }
+        disk.syncDirectory(SegmentDirectory.parentOf(copy));
+        // Where the file is long enough for another length behind it the tail is overwritten, so that no space that was
+        // taken is given back.
+        if (end <= last.file().size() - SegmentReader.LENGTH_BYTES) {
+            SegmentDirectory.fillWithZeros(last.file(), tail.offset(), end);
+        } else {
+            last.file().truncate(tail.offset());
+        }
+        LOG.warn("cut a torn tail, which a crash leaves and nobody was promised: {}; kept as {}", tail, copy);
+    }
+}
