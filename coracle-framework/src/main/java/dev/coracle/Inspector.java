@@ -1,54 +1,30 @@
 package dev.coracle;
 
-import dev.coracle.codec.Dialect;
-import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.StoredHost;
-import dev.coracle.internal.directory.StoredMembers;
-import dev.coracle.internal.raftify.RaftifyFormat;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.NativeFormat;
-import dev.coracle.internal.state.SnapshotHead;
-import dev.coracle.internal.status.StatusJson;
+import dev.coracle.internal.inspect.EntryPrinter;
+import dev.coracle.internal.inspect.FoundLog;
+import dev.coracle.internal.inspect.LogFinder;
+import dev.coracle.internal.inspect.MetadataPrinter;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
-import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.ConfChangeCodec;
-import dev.coracle.raft.ConfState;
-import dev.coracle.raft.Describe;
-import dev.coracle.raft.Entry;
-import dev.coracle.raft.EntryId;
-import dev.coracle.raft.EntryType;
-import dev.coracle.raft.HardState;
-import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
-import dev.coracle.wal.WalContents;
-import dev.coracle.wal.WalLocation;
-import dev.coracle.wal.WalVerdict;
-import dev.coracle.wal.shared.HostContents;
-import dev.coracle.wal.shared.LogContents;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.HexFormat;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the commands
  */
 public final class Inspector<C> {
-    private static final int MAX_BYTES_SHOWN = 64;
 
     private final Codec<C> codec;
     private final EntryFormatter<? super C> formatter;
@@ -85,16 +60,6 @@ public final class Inspector<C> {
     public interface SnapshotFormatter {
         /** Returns one line about the bytes that the state machine has written. It need not read them all. */
         String format(InputStream state) throws IOException;
-    }
-
-    /**
-     * What the newest snapshot holds.
-     *
-     * @param version of what the framework writes before the application's state; 0 for nothing
-     * @param state the application's summary, if it has one
-     */
-    private record Head(int version, @Nullable String state) {
-        static final Head NONE = new Head(0, null);
     }
 
     /**
@@ -151,16 +116,16 @@ public final class Inspector<C> {
     }
 
     /** The inspectors to try on a log, in order. */
-    private List<Inspector<?>> candidates(Shown shown) {
-        if (shown.file == null) {
+    private List<Inspector<?>> candidates(FoundLog found) {
+        if (found.file() == null) {
             return List.of(this);
         }
-        if (shown.kind.equals(Kinds.HOST)) {
+        if (found.kind().equals(Kinds.HOST)) {
             return List.of(new Inspector<>(CatalogueCommand.CODEC, CatalogueCommand::toString));
         }
-        return shown.kind.equals(Kinds.NONE)
+        return found.kind().equals(Kinds.NONE)
                 ? Stream.concat(Stream.of(this), others.values().stream()).toList()
-                : List.of(others.getOrDefault(shown.kind, this));
+                : List.of(others.getOrDefault(found.kind(), this));
     }
 
     /**
@@ -175,24 +140,10 @@ public final class Inspector<C> {
      * @return the status for the process
      */
     public int logs(Path directory, Format format, long from, long to, PrintWriter out, Consumer<String> notes) {
-        return read(directory, notes, shown -> {
-            @Nullable LogFormat logFormat = shown.file == null ? null : formatOf(shown.file);
-            List<Inspector<?>> decoders = candidates(shown);
-            if (!format.json) {
-                out.print(row("index", "type", "data", "term"));
-            }
-            shown.log.entries().read(from, to, entry -> {
-                String data = format.raw ? hex(bytes(entry)) : text(entry, logFormat, decoders);
-                out.print(
-                        format.json
-                                ? json(entry, data)
-                                : row(
-                                        Long.toUnsignedString(entry.index()),
-                                        entry.type().etcdName(),
-                                        oneLine(data),
-                                        Long.toUnsignedString(entry.term())));
-            });
-            out.flush();
+        return new LogFinder(disk, group).read(directory, notes, found -> {
+            List<Function<byte[], Optional<String>>> decoders = new ArrayList<>();
+            candidates(found).forEach(candidate -> decoders.add(candidate::decoded));
+            new EntryPrinter(found, decoders, format.raw, format.json).print(from, to, out);
         });
     }
 
@@ -206,9 +157,12 @@ public final class Inspector<C> {
      * @return the status for the process
      */
     public int metadata(Path directory, Format format, PrintWriter out, Consumer<String> notes) {
-        return read(directory, notes, shown -> {
-            Head head = head(shown, notes);
-            out.print(format.json ? metadataJson(shown, head, notes) : metadataText(shown, head, format, notes));
+        return new LogFinder(disk, group).read(directory, notes, found -> {
+            MetadataPrinter.Head head = MetadataPrinter.head(disk, found, state -> summary(state, found, notes), notes);
+            out.print(
+                    format.json
+                            ? MetadataPrinter.json(found, head, notes)
+                            : MetadataPrinter.text(found, head, format.raw, notes));
             out.flush();
         });
     }
@@ -235,187 +189,20 @@ public final class Inspector<C> {
         return host.groups().stream().collect(Collectors.toMap(name -> name, host::directoryOf));
     }
 
-    /** What to do with a log that was found. */
-    private interface Action {
-        void on(Shown shown) throws StorageException, IOException;
-    }
-
-    /**
-     * A log and its surroundings.
-     *
-     * @param file null in a directory of somebody else
-     * @param host null unless the directory is a host's
-     * @param group null unless it is one of that host's groups
-     */
-    private record Shown(
-            LogContents log,
-            @Nullable ClusterFile file,
-            String kind,
-            @Nullable StoredHost host,
-            @Nullable String group) {}
-
-    private int readHost(Path directory, Consumer<String> notes, Action action) throws StorageException, IOException {
-        StoredHost host = StoredHost.read(disk, directory);
-        notes.accept("found host " + directory);
-        host.notes().forEach(notes);
-        if (group == null) {
-            action.on(new Shown(host.root(), host.file(), Kinds.HOST, host, null));
-        } else if (host.groups().contains(group)) {
-            action.on(new Shown(
-                    host.log(group), host.file(), host.row(group).traits().kind(), host, group));
-        } else {
-            notes.accept("not a log: " + host.noSuchGroup(group));
-            return WalVerdict.NO_LOG.exitStatus();
-        }
-        return WalVerdict.SOUND.exitStatus();
-    }
-
-    private int read(Path directory, Consumer<String> notes, Action action) {
+    private @Nullable String summary(InputStream state, FoundLog found, Consumer<String> notes) {
         try {
-            if (HostContents.isIn(disk, directory)) {
-                return readHost(directory, notes, action);
-            }
-            if (group != null) {
-                notes.accept(
-                        "not a log: " + directory + " is not a host's directory, so it has no group \"" + group + "\"");
-                return WalVerdict.NO_LOG.exitStatus();
-            }
-            Optional<WalLocation> location = WalLocation.find(disk, directory, null);
-            if (location.isEmpty()) {
-                notes.accept("not a log: there is none in " + directory + ", nor in wal or member/wal there");
-                return WalVerdict.NO_LOG.exitStatus();
-            }
-            notes.accept("found " + location.get().describe());
-            try (WalContents contents = WalContents.read(disk, location.get())) {
-                contents.notes().forEach(notes);
-                ClusterFile file = ownFile(location.get(), notes);
-                action.on(new Shown(
-                        LogContents.of(location.get(), contents),
-                        file,
-                        file == null ? Kinds.NONE : file.kind(),
-                        null,
-                        null));
-                contents.damage()
-                        .ifPresent(damage -> notes.accept("damaged, what stands behind is not shown: " + damage));
-                return (contents.damage().isEmpty() ? WalVerdict.SOUND : WalVerdict.DAMAGED).exitStatus();
-            }
-        } catch (StorageException | IOException e) {
-            notes.accept("cannot be read: " + e.getMessage());
-            return WalVerdict.DAMAGED.exitStatus();
-        }
-    }
-
-    private static LogFormat formatOf(ClusterFile file) {
-        return file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(0) : NativeFormat.INSTANCE;
-    }
-
-    /** How configuration changes are written there: as etcd does it, unless a directory of ours says something else. */
-    private static ConfChangeCodec changes(@Nullable LogFormat logFormat) {
-        return logFormat == null ? EtcdConfChangeCodec.INSTANCE : logFormat.changes();
-    }
-
-    private static ConfState membersOf(Shown shown, Consumer<String> notes) throws StorageException, IOException {
-        LogContents contents = shown.log;
-        ClusterFile file = shown.file;
-        if (file == null) {
-            return StoredMembers.at(contents, ConfState.EMPTY, changes(null), notes);
-        }
-        LogFormat logFormat = formatOf(file);
-        return StoredMembers.at(
-                contents, logFormat.initialConfiguration(file.firstMembers()), logFormat.changes(), notes);
-    }
-
-    /** What the framework says of its own directory; null for a directory of somebody else. */
-    private @Nullable ClusterFile ownFile(WalLocation location, Consumer<String> notes) throws IOException {
-        Path parent = location.log().toAbsolutePath().getParent();
-        if (parent == null || !disk.exists(parent.resolve(ClusterFile.NAME))) {
-            return null;
-        }
-        try {
-            return ClusterFile.read(disk, parent);
-        } catch (StorageException e) {
-            notes.accept(e.getMessage());
-            return null;
-        }
-    }
-
-    private Head head(Shown shown, Consumer<String> notes) {
-        ClusterFile file = shown.file;
-        SnapshotMetadata snapshot = shown.log.snapshot();
-        if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0) {
-            return Head.NONE;
-        }
-        FileSnapshotStore snapshots = FileSnapshotStore.forReading(disk, shown.log.snapshots(), 0);
-        try (SnapshotStore.Source source =
-                CheckpointStore.forReading(disk, snapshots).open(0, new EntryId(snapshot.term(), snapshot.index()))) {
-            InputStream data = source.data();
-            SnapshotHead head = SnapshotHead.read(data);
-            return new Head(head.version(), head.checkpoint() ? null : summary(data, shown, notes));
-        } catch (StorageException | IOException e) {
-            notes.accept("the newest snapshot cannot be read: " + e.getMessage());
-            return Head.NONE;
-        }
-    }
-
-    private @Nullable String summary(InputStream state, Shown shown, Consumer<String> notes) {
-        try {
-            for (Inspector<?> candidate : candidates(shown)) {
+            for (Inspector<?> candidate : candidates(found)) {
                 if (candidate.snapshotFormatter != null) {
                     return candidate.snapshotFormatter.format(state);
                 }
             }
         } catch (IOException | RuntimeException e) {
             // Without a kind, the state may well be another program's.
-            if (!shown.kind.equals(Kinds.NONE)) {
+            if (!found.kind().equals(Kinds.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }
         }
         return null;
-    }
-
-    private static String row(String index, String type, String data, String term) {
-        return String.format("%12s | %-17s | %-40s | %s%n", index, type, data, term);
-    }
-
-    private static String json(Entry entry, String data) {
-        return "{\"index\":" + Long.toUnsignedString(entry.index()) + ",\"type\":\""
-                + entry.type().etcdName() + "\",\"term\":" + Long.toUnsignedString(entry.term()) + ",\"data\":"
-                + quoted(data) + "}\n";
-    }
-
-    private static String text(Entry entry, @Nullable LogFormat logFormat, List<Inspector<?>> decoders) {
-        byte[] data = bytes(entry);
-        if (entry.type() != EntryType.NORMAL) {
-            try {
-                return Describe.confChange(changes(logFormat).decode(entry));
-            } catch (ConfChangeCodec.MalformedException e) {
-                return undecoded(data);
-            }
-        }
-        if (data.length == 0) {
-            return "";
-        }
-        if (logFormat == null) {
-            return command(data, decoders);
-        }
-        try {
-            Envelope envelope = logFormat.decode(data);
-            if (envelope instanceof Envelope.InSession command) {
-                return command + ": " + command(command.payload(), decoders);
-            }
-            return envelope instanceof Envelope.Command command
-                    ? command(command.payload(), decoders)
-                    : envelope.toString();
-        } catch (MalformedException e) {
-            return undecoded(data);
-        }
-    }
-
-    private static String command(byte[] data, List<Inspector<?>> decoders) {
-        return decoders.stream()
-                .flatMap(decoder -> decoder.decoded(data).stream())
-                .findFirst()
-                .orElseGet(() -> undecoded(data));
     }
 
     private Optional<String> decoded(byte[] data) {
@@ -424,168 +211,5 @@ public final class Inspector<C> {
         } catch (ApplicationCode.FailedException e) {
             return Optional.empty();
         }
-    }
-
-    private static byte[] bytes(Entry entry) {
-        byte[] data = entry.data();
-        return data == null ? new byte[0] : data;
-    }
-
-    /** Somebody else's bytes: enough of them to tell whose. */
-    private static String undecoded(byte[] data) {
-        return data.length + " bytes " + hex(Arrays.copyOf(data, Math.min(data.length, MAX_BYTES_SHOWN)))
-                + (data.length > MAX_BYTES_SHOWN ? "..." : "");
-    }
-
-    private static String hex(byte[] data) {
-        return HexFormat.of().formatHex(data);
-    }
-
-    private static String metadataText(Shown shown, Head head, Format format, Consumer<String> notes)
-            throws StorageException, IOException {
-        LogContents contents = shown.log;
-        ClusterFile file = shown.file;
-        StringBuilder text = new StringBuilder();
-        if (file != null) {
-            line(text, "Node", name(file));
-            if (shown.group != null) {
-                line(text, "Group", shown.group);
-            }
-            if (!shown.kind.equals(Kinds.NONE)) {
-                line(text, "Runs", Kinds.describe(shown.kind));
-            }
-            if (!file.floor().isNone()) {
-                line(text, "Requires", file.floor().toString());
-            }
-        }
-        HardState state = contents.hardState();
-        line(
-                text,
-                "HardState",
-                "term " + Long.toUnsignedString(state.term()) + ", vote " + Long.toUnsignedString(state.vote())
-                        + ", commit " + state.commit());
-        line(text, "ConfState", members(membersOf(shown, notes), shown, format));
-        SnapshotMetadata snapshot = contents.snapshot();
-        line(
-                text,
-                "Snapshot",
-                snapshot.index() == 0
-                        ? "none"
-                        : "index " + snapshot.index() + ", term " + snapshot.term() + ", "
-                                + members(snapshot.confState(), shown, format));
-        if (head.version != 0) {
-            line(
-                    text,
-                    "Its version",
-                    switch (head.version) {
-                        case 1 -> "1, a state on the heap, without client sessions";
-                        case 2 -> "2, a state on the heap, with client sessions";
-                        default -> head.version + ", a checkpoint of a state machine on disk";
-                    });
-        }
-        if (head.state != null) {
-            line(text, "Its state", oneLine(head.state));
-        }
-        line(text, "First index", Long.toString(contents.firstIndex()));
-        line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));
-        line(text, shown.host == null ? "Segments" : "Entry files", Integer.toString(contents.files()));
-        if (shown.host != null && shown.group == null) {
-            for (String name : shown.host.groups()) {
-                line(text, "Group", name + ": " + shown.host.describe(name));
-            }
-        }
-        return text.toString();
-    }
-
-    private static void line(StringBuilder text, String name, String value) {
-        text.append(String.format("%-12s| %s%n", name, value));
-    }
-
-    private static String name(ClusterFile file) {
-        return "id " + Long.toUnsignedString(file.id()) + " of cluster \"" + file.clusterName() + "\", "
-                + file.state().name().toLowerCase(Locale.ROOT) + ", at " + file.address();
-    }
-
-    private static String members(ConfState state, Shown shown, Format format) {
-        StringBuilder text = new StringBuilder("voters ").append(ids(state.voters(), shown, format));
-        text.append(", learners ").append(ids(state.learners(), shown, format));
-        if (!state.votersOutgoing().isEmpty()) {
-            text.append(", outgoing voters ").append(ids(state.votersOutgoing(), shown, format));
-            text.append(", next learners ").append(ids(state.learnersNext(), shown, format));
-            text.append(state.autoLeave() ? ", leaves the joint configuration by itself" : "");
-        }
-        return text.toString();
-    }
-
-    /** The ids, with the addresses where the directory knows them. */
-    private static String ids(List<Long> ids, Shown shown, Format format) {
-        ClusterFile file = shown.file;
-        return ids.stream()
-                .map(id -> {
-                    String address = file == null || format.raw
-                            ? null
-                            : file.peers().get(shown.group == null ? id : ReplicaRow.hostOf(id));
-                    return Long.toUnsignedString(id) + (address == null ? "" : "@" + address);
-                })
-                .collect(Collectors.joining(" ", "[", "]"));
-    }
-
-    private static String metadataJson(Shown shown, Head head, Consumer<String> notes)
-            throws StorageException, IOException {
-        LogContents contents = shown.log;
-        ClusterFile file = shown.file;
-        HardState state = contents.hardState();
-        SnapshotMetadata snapshot = contents.snapshot();
-        String node = file == null
-                ? ""
-                : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":" + quoted(file.clusterName())
-                        + ",";
-        String kind = shown.kind.equals(Kinds.NONE) ? "" : ",\"kind\":" + quoted(shown.kind);
-        String groups = shown.host == null || shown.group != null
-                ? ""
-                : shown.host.groups().stream()
-                        .map(Inspector::quoted)
-                        .collect(Collectors.joining(",", ",\"groups\":[", "]"));
-        return "{" + node + "\"hard_state\":{\"term\":" + Long.toUnsignedString(state.term()) + ",\"vote\":"
-                + Long.toUnsignedString(state.vote()) + ",\"commit\":" + state.commit() + "},\"conf_state\":"
-                + StatusJson.configuration(membersOf(shown, notes)) + ",\"snapshot\":{\"index\":"
-                + snapshot.index() + ",\"term\":" + Long.toUnsignedString(snapshot.term())
-                + (head.version == 0 ? "" : ",\"version\":" + head.version)
-                + (head.state == null ? "" : ",\"state\":" + quoted(head.state)) + ",\"conf_state\":"
-                + StatusJson.configuration(snapshot.confState()) + "},\"first_index\":" + contents.firstIndex()
-                + ",\"last_index\":" + contents.lastIndex() + ",\"last_term\":"
-                + Long.toUnsignedString(contents.lastTerm()) + kind + groups + "}\n";
-    }
-
-    /** As JSON has it. */
-    private static String quoted(String text) {
-        StringBuilder out = new StringBuilder().append('"');
-        text.chars().forEach(unit -> {
-            if (unit == '"' || unit == '\\') {
-                out.append('\\').append((char) unit);
-            } else if (unit < ' ' || Character.isSurrogate((char) unit)) {
-                out.append(escaped(unit));
-            } else {
-                out.append((char) unit);
-            }
-        });
-        return out.append('"').toString();
-    }
-
-    /** The text without what would begin a line or act on a terminal. */
-    private static String oneLine(String text) {
-        StringBuilder out = new StringBuilder();
-        text.chars().forEach(unit -> {
-            if (Character.isISOControl(unit)) {
-                out.append(escaped(unit));
-            } else {
-                out.append((char) unit);
-            }
-        });
-        return out.toString();
-    }
-
-    private static String escaped(int unit) {
-        return String.format(Locale.ROOT, "\\u%04x", unit);
     }
 }

@@ -2,21 +2,13 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.checkpoint.WorkingDirectory;
 import dev.coracle.internal.settings.Version;
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
-import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
-import dev.coracle.wal.shared.HostLayout;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,46 +18,28 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's locked data directory, with the cluster file, the log and the snapshots. For an in-memory node there is no
- * directory, and this only holds the content of the cluster file. The directory and each of its subdirectories may be a
- * symbolic link or a mount point, so they are listed, emptied and set aside through {@link Directories}.
+ * directory, and this only holds the content of the cluster file.
  */
 public final class DataDirectory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    private static final String LOCK = "lock";
-    private static final String WAL = "wal";
-
-    /** The subdirectory for a custom log store, whose files must not mix with those of the WAL. */
-    private static final String OTHER_LOG = "log";
-
-    private static final String TEMPORARY_SUFFIX = ".tmp";
-
-    /** Stands between the name of a file that was set aside and the id of its member. */
-    private static final String LEFT = ".left-";
-
-    /** The suffix of the file next to a log that records how much of the log is durable. */
-    private static final String SYNCED_SUFFIX = ".synced";
-
     /** The path reported for an in-memory node. */
     private static final Path IN_MEMORY_PATH = Path.of("memory");
-
-    private static final String SNAPSHOTS = "snap";
 
     /** A disk with less free space counts as full. */
     private static final int FULL_BYTES = 64 << 10;
 
-    /** Null for an in-memory node, as is {@link #lock}. */
+    /** Null for an in-memory node, as are {@link #parts} and {@link #locks}. */
     private final @Nullable Disk disk;
 
     private final Path path;
     private final String logName;
-    private final @Nullable DiskFile lock;
+    private final @Nullable DirectoryParts parts;
 
-    /** The subdirectories that only a host has. Set before the directory is used. */
-    private List<String> hostParts = List.of();
+    /** Guarded by this. */
+    private final @Nullable DirectoryLocks locks;
 
-    /** The locks in those parts that are links or mount points. Guarded by this. */
-    private final List<DiskFile> partLocks = new ArrayList<>();
+    private final StartRecorder starts;
 
     /** Written while synchronized. Volatile, because requests read it and must not wait for a hanging disk. */
     private volatile @Nullable ClusterFile file;
@@ -85,24 +59,25 @@ public final class DataDirectory implements AutoCloseable {
     /** Set while an empty directory waits for its cluster; its value is {@link #promisedIncarnation}. */
     private final MarkerFile waiting;
 
-    /** A separate lock, so that a hanging write of the start history does not block other users of this object. */
-    private final Object startsLock = new Object();
-
-    /** The start history; null if it cannot be written or the directory is closed. Guarded by {@link #startsLock}. */
-    private @Nullable StartHistory starts;
-
-    /** Written under this object's lock, before {@link #close} takes {@link #startsLock}. */
-    private volatile boolean closed;
+    /** Guarded by this. */
+    private boolean closed;
 
     /** What {@link #close} leaves the directory locked for. Guarded by this. */
     private CompletableFuture<?> lastWriter = CompletableFuture.completedFuture(true);
 
     private DataDirectory(
-            @Nullable Disk disk, Path path, String logName, @Nullable DiskFile lock, @Nullable ClusterFile file) {
+            @Nullable Disk disk,
+            Path path,
+            String logName,
+            @Nullable DirectoryParts parts,
+            @Nullable DirectoryLocks locks,
+            @Nullable ClusterFile file) {
         this.disk = disk;
         this.path = path;
         this.logName = logName;
-        this.lock = lock;
+        this.parts = parts;
+        this.locks = locks;
+        starts = new StartRecorder(disk, path);
         this.file = file;
         awaitsVote = new MarkerFile(disk, path, "awaits-vote");
         founder = new MarkerFile(disk, path, "founder");
@@ -113,94 +88,47 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Creates the stand-in for an in-memory node. */
     public static DataDirectory inMemory() {
-        return new DataDirectory(null, IN_MEMORY_PATH, WAL, null, null);
+        return new DataDirectory(null, IN_MEMORY_PATH, DirectoryParts.WAL, null, null, null);
     }
 
     /** Creates the directory if it is missing, and locks it. For a node with the default WAL. */
     public static DataDirectory open(Disk disk, Path path) throws StartException, StorageException {
-        return open(disk, path, WAL);
+        return open(disk, path, DirectoryParts.WAL, false);
     }
 
     /** Like {@link #open(Disk, Path)}, for a node with a custom log store. */
     public static DataDirectory openWithOtherLog(Disk disk, Path path) throws StartException, StorageException {
-        return open(disk, path, OTHER_LOG);
+        return open(disk, path, DirectoryParts.OTHER_LOG, false);
     }
 
     /** Like {@link #open(Disk, Path)}, for a host with its shared log and the files of its replicas. */
     public static DataDirectory openForHost(Disk disk, Path path) throws StartException, StorageException {
-        DataDirectory directory = open(disk, path, OTHER_LOG);
-        directory.hostParts = List.of(HostLayout.GROUPS);
-        return directory;
+        return open(disk, path, DirectoryParts.OTHER_LOG, true);
     }
 
-    /** The given names, after the subdirectories that only a host has. */
-    private List<String> withHostParts(String... names) {
-        return Stream.concat(hostParts.stream(), Stream.of(names)).toList();
-    }
-
-    private static DataDirectory open(Disk disk, Path path, String logName) throws StartException, StorageException {
-        DiskFile lock;
-        try {
-            disk.createDurably(path);
-            lock = lock(disk, path, LOCK);
-        } catch (IOException e) {
-            throw ClusterFile.ioFailure("use", path, e);
-        }
+    private static DataDirectory open(Disk disk, Path path, String logName, boolean isHost)
+            throws StartException, StorageException {
+        DirectoryLocks locks = new DirectoryLocks(disk, path);
         boolean done = false;
         try {
-            checkLinks(disk, path, logName);
-            DataDirectory directory = new DataDirectory(disk, path, logName, lock, ClusterFile.read(disk, path));
+            DirectoryParts parts = new DirectoryParts(disk, path, logName, isHost);
+            parts.checkLinks();
+            DataDirectory directory =
+                    new DataDirectory(disk, path, logName, parts, locks, ClusterFile.read(disk, path));
             directory.readMarkers(disk);
             done = true;
             return directory;
         } finally {
             if (!done) {
-                close(lock);
+                locks.release();
             }
         }
     }
 
-    /** Refuses a link whose target is missing, which would pass for an empty part. Warns of files that are links. */
-    private static void checkLinks(Disk disk, Path path, String logName) throws StorageException {
-        try {
-            for (String name : List.of(logName, SNAPSHOTS, Checkpoints.NAME)) {
-                disk.realPath(path.resolve(name));
-            }
-            for (String name : List.of(ClusterFile.NAME, ShapeFile.NAME, StartHistory.NAME, logName + SYNCED_SUFFIX)) {
-                Path file = path.resolve(name);
-                if (disk.exists(disk.realPath(file)) && disk.attributes(file).kind() == Disk.Attributes.Kind.OTHER) {
-                    LOG.warn("{} is a link, which the member may replace by a file: link only directories", file);
-                }
-            }
-        } catch (IOException e) {
-            throw ClusterFile.ioFailure("use", path, e);
-        }
-    }
-
-    /**
-     * Locks the parts that are links or mount points. Two members that shared one would delete each other's files. The log has
-     * a lock of its own.
-     *
-     * @param onDisk whether the member has a machine on disk; otherwise {@code state} may be the user's own
-     */
+    /** See {@link DirectoryLocks#lockParts}. */
     public synchronized void lockParts(boolean onDisk) throws StartException, StorageException {
-        if (disk == null) {
-            return;
-        }
-        // Snapshots and checkpoints may share a directory.
-        Set<@Nullable Object> locked = new HashSet<>();
-        for (String name : onDisk ? List.of(SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME) : List.of(SNAPSHOTS)) {
-            Path part = path.resolve(name);
-            try {
-                Path real = disk.realPath(part);
-                boolean elsewhere =
-                        disk.exists(real) && !(real.startsWith(disk.realPath(path)) && disk.isSameVolume(path, part));
-                if (elsewhere && locked.add(disk.attributes(real).identity())) {
-                    partLocks.add(lock(disk, part, Directories.LOCK));
-                }
-            } catch (IOException e) {
-                throw ClusterFile.ioFailure("use", part, e);
-            }
+        if (locks != null) {
+            locks.lockParts(onDisk);
         }
     }
 
@@ -223,58 +151,13 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static DiskFile lock(Disk disk, Path path, String name) throws IOException, StartException {
-        Path file = path.resolve(name);
-        DiskFile lock;
-        try {
-            lock = disk.open(file, disk.exists(file) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW);
-        } catch (IOException e) {
-            if (e instanceof Disk.LockedException) {
-                throw inUse(path);
-            }
-            throw e;
-        }
-        boolean locked = false;
-        try {
-            locked = lock.tryLock();
-        } finally {
-            if (!locked) {
-                close(lock);
-            }
-        }
-        if (!locked) {
-            throw inUse(path);
-        }
-        return lock;
-    }
-
-    private static StartException inUse(Path path) {
-        return new StartException(
-                StartException.Kind.IN_USE,
-                "the data directory " + path
-                        + " is in use by another node. Stop that one, or give this node a directory of its own");
-    }
-
     public Path path() {
         return path;
     }
 
     /** The free space on the fullest of the volumes that hold the directory and its parts, or -1 if it is unknown. */
     public long usableBytes() {
-        if (disk == null) {
-            return -1;
-        }
-        try {
-            long least = disk.usableSpace(path);
-            for (String name : withHostParts(logName, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
-                if (disk.exists(path.resolve(name))) {
-                    least = Math.min(least, disk.usableSpace(path.resolve(name)));
-                }
-            }
-            return least;
-        } catch (IOException e) {
-            return -1;
-        }
+        return parts == null ? -1 : parts.usableBytes();
     }
 
     /** Tells whether a failure to write the cluster file may be due to a lack of space. */
@@ -291,7 +174,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public Path snapshots() {
-        return path.resolve(SNAPSHOTS);
+        return path.resolve(DirectoryParts.SNAPSHOTS);
     }
 
     /** The cluster file; null if the directory holds no member. */
@@ -417,11 +300,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Returns whether a former member was {@linkplain #setAside set aside} here. */
     public boolean holdsFormerMember() throws StorageException {
-        try {
-            return disk != null && disk.list(path).stream().anyMatch(name -> name.startsWith(ClusterFile.NAME + LEFT));
-        } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", path, e);
-        }
+        return parts != null && parts.holdsFormerMember();
     }
 
     /** Returns whether the directory holds an unfinished restore. */
@@ -435,27 +314,14 @@ public final class DataDirectory implements AutoCloseable {
      * @throws StartException if the directory holds other data
      */
     public synchronized void beginRestore() throws StartException, StorageException {
-        if (!isRestoring() && (file != null || holdsAnyLog() || holdsFiles(snapshots()))) {
+        DirectoryParts stored = Objects.requireNonNull(parts);
+        if (!isRestoring() && (file != null || holdsAnyLog() || stored.holdsFiles(snapshots()))) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     path + " holds a member, or what is left of one: restore into an empty directory");
         }
         restoring.set("");
-        Disk storage = Objects.requireNonNull(disk);
-        try {
-            for (String name : withHostParts(WAL, OTHER_LOG, SNAPSHOTS)) {
-                if (storage.exists(path.resolve(name))) {
-                    Directories.deleteContents(storage, path.resolve(name));
-                    storage.syncDirectory(path.resolve(name));
-                }
-                if (storage.exists(path.resolve(name + SYNCED_SUFFIX))) {
-                    storage.delete(path.resolve(name + SYNCED_SUFFIX));
-                }
-            }
-            storage.syncDirectory(path);
-        } catch (IOException e) {
-            throw ClusterFile.ioFailure("delete an unfinished restore in", path, e);
-        }
+        stored.deleteLogsAndSnapshots();
     }
 
     /**
@@ -466,80 +332,27 @@ public final class DataDirectory implements AutoCloseable {
      *     read-only disk does not prevent the start
      */
     public List<Long> recordStart(long random) {
-        if (disk == null) {
-            return List.of();
-        }
-        synchronized (startsLock) {
-            if (closed) {
-                return List.of();
-            }
-            try {
-                StartHistory before = StartHistory.read(disk, path);
-                StartHistory history = before.with(before.nextId(random));
-                history.write(disk, path);
-                starts = history;
-                return history.ids();
-            } catch (IOException e) {
-                LOG.warn(
-                        "{} cannot be written, so that the other members cannot tell this directory from a copy: {}",
-                        path.resolve(StartHistory.NAME),
-                        e.toString());
-                return List.of();
-            }
-        }
+        return starts.recordStart(random);
     }
 
     /** Records that another member has admitted the latest start. */
     public void startAdmitted() {
-        synchronized (startsLock) {
-            if (disk == null
-                    || starts == null
-                    || starts.admitted() == starts.ids().size()) {
-                return;
-            }
-            try {
-                starts = starts.withAdmitted();
-                starts.write(disk, path);
-            } catch (IOException e) {
-                // The record only matters after many starts that no member admitted.
-                LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
-            }
-        }
+        starts.startAdmitted();
     }
 
     /** Returns whether there is a snapshot. */
     public boolean holdsSnapshot() throws StorageException {
-        try {
-            return disk != null
-                    && Directories.contents(disk, snapshots()).stream().anyMatch(name -> name.endsWith(".snap"));
-        } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", snapshots(), e);
-        }
+        return parts != null && parts.holdsSnapshot();
     }
 
-    /** Returns whether there is a log of this node's kind. A host's {@link #log} has folders even if its journal is gone. */
+    /** Returns whether there is a log of this node's kind. */
     public boolean holdsLog() throws StorageException {
-        return holdsFiles(hostParts.isEmpty() ? log() : new HostLayout(path).journal());
+        return parts != null && parts.holdsLog();
     }
 
     /** Returns whether there is a log of any kind. */
     public boolean holdsAnyLog() throws StorageException {
-        for (String name : withHostParts(WAL, OTHER_LOG)) {
-            if (holdsFiles(path.resolve(name))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private boolean holdsFiles(Path directory) throws StorageException {
-        try {
-            return disk != null
-                    && Directories.contents(disk, directory).stream()
-                            .anyMatch(name -> !name.endsWith(TEMPORARY_SUFFIX));
-        } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", directory, e);
-        }
+        return parts != null && parts.holdsAnyLog();
     }
 
     /**
@@ -547,53 +360,9 @@ public final class DataDirectory implements AutoCloseable {
      * cluster file is renamed last, so that the operation is repeated after a crash.
      */
     public synchronized void setAside(long id) throws StorageException {
-        String suffix = LEFT + Long.toUnsignedString(id);
-        Disk storage = Objects.requireNonNull(disk, "an in-memory node has no files to set aside");
-        List<String> files = List.of(StartHistory.NAME, ClusterFile.NAME);
-        for (String name :
-                withHostParts(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, StartHistory.NAME, ClusterFile.NAME)) {
-            Path from = path.resolve(name);
-            try {
-                if (storage.exists(from)) {
-                    Path to = freeName(storage, name + suffix);
-                    if (files.contains(name)) {
-                        storage.rename(from, to);
-                    } else {
-                        List<Path> targets = linkTargets(storage);
-                        Directories.setAside(storage, from, to, suffix);
-                        // Another part may be a link into this one, and has been moved with it.
-                        for (Path target : targets) {
-                            storage.createDurably(target);
-                        }
-                    }
-                }
-                storage.syncDirectory(path);
-            } catch (IOException e) {
-                throw ClusterFile.ioFailure("rename", from, e);
-            }
-        }
+        Objects.requireNonNull(parts, "an in-memory node has no files to set aside")
+                .setAside(id);
         file = null;
-    }
-
-    /** Where those parts lead that are links. */
-    private List<Path> linkTargets(Disk storage) throws IOException {
-        List<Path> targets = new ArrayList<>();
-        for (String name : withHostParts(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
-            Path part = path.resolve(name);
-            if (storage.exists(part) && storage.attributes(part).kind() == Disk.Attributes.Kind.OTHER) {
-                targets.add(storage.realPath(part));
-            }
-        }
-        return targets;
-    }
-
-    /** Finds an unused file name, since some clusters reuse node ids. */
-    private Path freeName(Disk storage, String name) throws IOException {
-        Path free = path.resolve(name);
-        for (int number = 2; storage.exists(free); number++) {
-            free = path.resolve(name + "-" + number);
-        }
-        return free;
     }
 
     /** Delays the unlocking, because a state machine that hangs could overwrite the files of the next member. */
@@ -605,25 +374,14 @@ public final class DataDirectory implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        synchronized (startsLock) {
-            starts = null;
-        }
-        if (lock == null) {
+        starts.close();
+        DirectoryLocks held = locks;
+        if (held == null) {
             return;
         }
-        List<DiskFile> held = new ArrayList<>(partLocks);
-        held.add(lock);
         if (!lastWriter.isDone()) {
             LOG.warn("{} stays locked until the state machine returns, or this process ends", path);
         }
-        var unused = lastWriter.whenComplete((done, failure) -> held.forEach(DataDirectory::close));
-    }
-
-    private static void close(DiskFile lock) {
-        try {
-            lock.close();
-        } catch (IOException e) {
-            // Nothing was written, and the lock is released when the process exits.
-        }
+        var unused = lastWriter.whenComplete((done, failure) -> held.release());
     }
 }

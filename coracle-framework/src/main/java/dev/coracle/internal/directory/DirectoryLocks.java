@@ -1,0 +1,109 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.checkpoint.WorkingDirectory;
+import dev.coracle.node.Directories;
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The file locks that keep other processes out of a data directory. Not thread-safe. */
+final class DirectoryLocks {
+    private static final String LOCK = "lock";
+
+    private final Disk disk;
+    private final Path path;
+
+    /** The lock of the directory itself is the last, and so is released last. */
+    private final List<DiskFile> held = new ArrayList<>();
+
+    /** Creates the directory if it is missing, and locks it. */
+    DirectoryLocks(Disk disk, Path path) throws StartException, StorageException {
+        this.disk = disk;
+        this.path = path;
+        try {
+            disk.createDurably(path);
+            held.add(lock(disk, path, LOCK));
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("use", path, e);
+        }
+    }
+
+    /**
+     * Locks the parts that are links or mount points. Two members that shared one would delete each other's files. The log has
+     * a lock of its own.
+     *
+     * @param onDisk whether the member has a machine on disk; otherwise {@code state} may be the user's own
+     */
+    void lockParts(boolean onDisk) throws StartException, StorageException {
+        // Snapshots and checkpoints may share a directory.
+        Set<@Nullable Object> locked = new HashSet<>();
+        for (String name : onDisk
+                ? List.of(DirectoryParts.SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)
+                : List.of(DirectoryParts.SNAPSHOTS)) {
+            Path part = path.resolve(name);
+            try {
+                Path real = disk.realPath(part);
+                boolean elsewhere =
+                        disk.exists(real) && !(real.startsWith(disk.realPath(path)) && disk.isSameVolume(path, part));
+                if (elsewhere && locked.add(disk.attributes(real).identity())) {
+                    held.add(held.size() - 1, lock(disk, part, Directories.LOCK));
+                }
+            } catch (IOException e) {
+                throw ClusterFile.ioFailure("use", part, e);
+            }
+        }
+    }
+
+    void release() {
+        held.forEach(DirectoryLocks::close);
+    }
+
+    private static DiskFile lock(Disk disk, Path path, String name) throws IOException, StartException {
+        Path file = path.resolve(name);
+        DiskFile lock;
+        try {
+            lock = disk.open(file, disk.exists(file) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW);
+        } catch (IOException e) {
+            if (e instanceof Disk.LockedException) {
+                throw inUse(path);
+            }
+            throw e;
+        }
+        boolean locked = false;
+        try {
+            locked = lock.tryLock();
+        } finally {
+            if (!locked) {
+                close(lock);
+            }
+        }
+        if (!locked) {
+            throw inUse(path);
+        }
+        return lock;
+    }
+
+    private static StartException inUse(Path path) {
+        return new StartException(
+                StartException.Kind.IN_USE,
+                "the data directory " + path
+                        + " is in use by another node. Stop that one, or give this node a directory of its own");
+    }
+
+    private static void close(DiskFile lock) {
+        try {
+            lock.close();
+        } catch (IOException e) {
+            // Nothing was written, and the lock is released when the process exits.
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.internal.base.Logging;
+import dev.coracle.node.Disk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes a directory's {@link StartHistory}. It has a lock of its own, so that a write that hangs blocks no other user of the directory. */
+final class StartRecorder {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** Null for an in-memory node. */
+    private final @Nullable Disk disk;
+
+    private final Path path;
+
+    /** Null if it cannot be written, or the directory is closed. Guarded by this, like {@link #closed}. */
+    private @Nullable StartHistory starts;
+
+    private boolean closed;
+
+    StartRecorder(@Nullable Disk disk, Path path) {
+        this.disk = disk;
+        this.path = path;
+    }
+
+    synchronized List<Long> recordStart(long random) {
+        if (disk == null || closed) {
+            return List.of();
+        }
+        try {
+            StartHistory before = StartHistory.read(disk, path);
+            StartHistory history = before.with(before.nextId(random));
+            history.write(disk, path);
+            starts = history;
+            return history.ids();
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} cannot be written, so that the other members cannot tell this directory from a copy: {}",
+                    path.resolve(StartHistory.NAME),
+                    e.toString());
+            return List.of();
+        }
+    }
+
+    synchronized void startAdmitted() {
+        if (disk == null || starts == null || starts.admitted() == starts.ids().size()) {
+            return;
+        }
+        try {
+            starts = starts.withAdmitted();
+            starts.write(disk, path);
+        } catch (IOException e) {
+            // The record only matters after many starts that no member admitted.
+            LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
+        }
+    }
+
+    /** Waits for a write in progress, and prevents further ones. */
+    synchronized void close() {
+        closed = true;
+        starts = null;
+    }
+}

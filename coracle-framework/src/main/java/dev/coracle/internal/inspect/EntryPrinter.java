@@ -1,0 +1,105 @@
+package dev.coracle.internal.inspect;
+
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfChangeCodec;
+import dev.coracle.raft.Describe;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prints the entries of a log, one a line.
+ *
+ * @param decoders are tried in turn; each gives the text of a command, or nothing if the bytes are not its own
+ */
+public record EntryPrinter(
+        FoundLog found, List<Function<byte[], Optional<String>>> decoders, boolean raw, boolean asJson) {
+    private static final int MAX_BYTES_SHOWN = 64;
+
+    public void print(long from, long to, PrintWriter out) throws StorageException, IOException {
+        LogFormat logFormat = found.format();
+        if (!asJson) {
+            out.print(row("index", "type", "data", "term"));
+        }
+        found.log().entries().read(from, to, entry -> {
+            String data = raw ? hex(bytes(entry)) : text(entry, logFormat);
+            out.print(
+                    asJson
+                            ? json(entry, data)
+                            : row(
+                                    Long.toUnsignedString(entry.index()),
+                                    entry.type().etcdName(),
+                                    Texts.oneLine(data),
+                                    Long.toUnsignedString(entry.term())));
+        });
+        out.flush();
+    }
+
+    private static String row(String index, String type, String data, String term) {
+        return String.format("%12s | %-17s | %-40s | %s%n", index, type, data, term);
+    }
+
+    private static String json(Entry entry, String data) {
+        return "{\"index\":" + Long.toUnsignedString(entry.index()) + ",\"type\":\""
+                + entry.type().etcdName() + "\",\"term\":" + Long.toUnsignedString(entry.term()) + ",\"data\":"
+                + Texts.quoted(data) + "}\n";
+    }
+
+    private String text(Entry entry, @Nullable LogFormat logFormat) {
+        byte[] data = bytes(entry);
+        if (entry.type() != EntryType.NORMAL) {
+            try {
+                return Describe.confChange(found.changes().decode(entry));
+            } catch (ConfChangeCodec.MalformedException e) {
+                return undecoded(data);
+            }
+        }
+        if (data.length == 0) {
+            return "";
+        }
+        if (logFormat == null) {
+            return command(data);
+        }
+        try {
+            Envelope envelope = logFormat.decode(data);
+            if (envelope instanceof Envelope.InSession command) {
+                return command + ": " + command(command.payload());
+            }
+            return envelope instanceof Envelope.Command command ? command(command.payload()) : envelope.toString();
+        } catch (MalformedException e) {
+            return undecoded(data);
+        }
+    }
+
+    private String command(byte[] data) {
+        return decoders.stream()
+                .flatMap(decoder -> decoder.apply(data).stream())
+                .findFirst()
+                .orElseGet(() -> undecoded(data));
+    }
+
+    private static byte[] bytes(Entry entry) {
+        byte[] data = entry.data();
+        return data == null ? new byte[0] : data;
+    }
+
+    /** Somebody else's bytes: enough of them to tell whose. */
+    private static String undecoded(byte[] data) {
+        return data.length + " bytes " + hex(Arrays.copyOf(data, Math.min(data.length, MAX_BYTES_SHOWN)))
+                + (data.length > MAX_BYTES_SHOWN ? "..." : "");
+    }
+
+    private static String hex(byte[] data) {
+        return HexFormat.of().formatHex(data);
+    }
+}

@@ -1,0 +1,95 @@
+package dev.coracle.internal.inspect;
+
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.StoredHost;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.WalContents;
+import dev.coracle.wal.WalLocation;
+import dev.coracle.wal.WalVerdict;
+import dev.coracle.wal.shared.HostContents;
+import dev.coracle.wal.shared.LogContents;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the log in a directory, and opens it for reading.
+ *
+ * @param group the group that is wanted of a host; null for the root group
+ */
+public record LogFinder(Disk disk, @Nullable String group) {
+    /** What to do with a log that was found. */
+    public interface Action {
+        void on(FoundLog found) throws StorageException, IOException;
+    }
+
+    /** Runs an action on the log, and returns the status for the process. */
+    public int read(Path directory, Consumer<String> notes, Action action) {
+        try {
+            if (HostContents.isIn(disk, directory)) {
+                return readHost(directory, notes, action);
+            }
+            if (group != null) {
+                notes.accept(
+                        "not a log: " + directory + " is not a host's directory, so it has no group \"" + group + "\"");
+                return WalVerdict.NO_LOG.exitStatus();
+            }
+            Optional<WalLocation> location = WalLocation.find(disk, directory, null);
+            if (location.isEmpty()) {
+                notes.accept("not a log: there is none in " + directory + ", nor in wal or member/wal there");
+                return WalVerdict.NO_LOG.exitStatus();
+            }
+            notes.accept("found " + location.get().describe());
+            try (WalContents contents = WalContents.read(disk, location.get())) {
+                contents.notes().forEach(notes);
+                ClusterFile file = ownFile(location.get(), notes);
+                action.on(new FoundLog(
+                        LogContents.of(location.get(), contents),
+                        file,
+                        file == null ? Kinds.NONE : file.kind(),
+                        null,
+                        null));
+                contents.damage()
+                        .ifPresent(damage -> notes.accept("damaged, what stands behind is not shown: " + damage));
+                return (contents.damage().isEmpty() ? WalVerdict.SOUND : WalVerdict.DAMAGED).exitStatus();
+            }
+        } catch (StorageException | IOException e) {
+            notes.accept("cannot be read: " + e.getMessage());
+            return WalVerdict.DAMAGED.exitStatus();
+        }
+    }
+
+    private int readHost(Path directory, Consumer<String> notes, Action action) throws StorageException, IOException {
+        StoredHost host = StoredHost.read(disk, directory);
+        notes.accept("found host " + directory);
+        host.notes().forEach(notes);
+        if (group == null) {
+            action.on(new FoundLog(host.root(), host.file(), Kinds.HOST, host, null));
+        } else if (host.groups().contains(group)) {
+            action.on(new FoundLog(
+                    host.log(group), host.file(), host.row(group).traits().kind(), host, group));
+        } else {
+            notes.accept("not a log: " + host.noSuchGroup(group));
+            return WalVerdict.NO_LOG.exitStatus();
+        }
+        return WalVerdict.SOUND.exitStatus();
+    }
+
+    /** What the framework says of its own directory; null for a directory of somebody else. */
+    private @Nullable ClusterFile ownFile(WalLocation location, Consumer<String> notes) throws IOException {
+        Path parent = location.log().toAbsolutePath().getParent();
+        if (parent == null || !disk.exists(parent.resolve(ClusterFile.NAME))) {
+            return null;
+        }
+        try {
+            return ClusterFile.read(disk, parent);
+        } catch (StorageException e) {
+            notes.accept(e.getMessage());
+            return null;
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package dev.coracle.internal.inspect;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.StoredHost;
+import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.status.StatusJson;
+import dev.coracle.node.Disk;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.shared.LogContents;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Formats the hard state, the newest snapshot, the members and the extent of a log. */
+public final class MetadataPrinter {
+    private MetadataPrinter() {}
+
+    /**
+     * What the newest snapshot holds.
+     *
+     * @param version of what the framework writes before the application's state; 0 for nothing
+     * @param state the application's summary, if it has one
+     */
+    public record Head(int version, @Nullable String state) {
+        static final Head NONE = new Head(0, null);
+    }
+
+    public static Head head(
+            Disk disk, FoundLog found, Function<InputStream, @Nullable String> summary, Consumer<String> notes) {
+        ClusterFile file = found.file();
+        SnapshotMetadata snapshot = found.log().snapshot();
+        if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0) {
+            return Head.NONE;
+        }
+        FileSnapshotStore snapshots =
+                FileSnapshotStore.forReading(disk, found.log().snapshots(), 0);
+        try (SnapshotStore.Source source =
+                CheckpointStore.forReading(disk, snapshots).open(0, new EntryId(snapshot.term(), snapshot.index()))) {
+            InputStream data = source.data();
+            SnapshotHead head = SnapshotHead.read(data);
+            return new Head(head.version(), head.checkpoint() ? null : summary.apply(data));
+        } catch (StorageException | IOException e) {
+            notes.accept("the newest snapshot cannot be read: " + e.getMessage());
+            return Head.NONE;
+        }
+    }
+
+    public static String text(FoundLog found, Head head, boolean raw, Consumer<String> notes)
+            throws StorageException, IOException {
+        LogContents contents = found.log();
+        ClusterFile file = found.file();
+        StoredHost host = found.host();
+        String group = found.group();
+        StringBuilder text = new StringBuilder();
+        if (file != null) {
+            line(text, "Node", name(file));
+            if (group != null) {
+                line(text, "Group", group);
+            }
+            if (!found.kind().equals(Kinds.NONE)) {
+                line(text, "Runs", Kinds.describe(found.kind()));
+            }
+            if (!file.floor().isNone()) {
+                line(text, "Requires", file.floor().toString());
+            }
+        }
+        HardState state = contents.hardState();
+        line(
+                text,
+                "HardState",
+                "term " + Long.toUnsignedString(state.term()) + ", vote " + Long.toUnsignedString(state.vote())
+                        + ", commit " + state.commit());
+        line(text, "ConfState", members(found.members(notes), found, raw));
+        SnapshotMetadata snapshot = contents.snapshot();
+        line(
+                text,
+                "Snapshot",
+                snapshot.index() == 0
+                        ? "none"
+                        : "index " + snapshot.index() + ", term " + snapshot.term() + ", "
+                                + members(snapshot.confState(), found, raw));
+        if (head.version != 0) {
+            line(
+                    text,
+                    "Its version",
+                    switch (head.version) {
+                        case 1 -> "1, a state on the heap, without client sessions";
+                        case 2 -> "2, a state on the heap, with client sessions";
+                        default -> head.version + ", a checkpoint of a state machine on disk";
+                    });
+        }
+        if (head.state != null) {
+            line(text, "Its state", Texts.oneLine(head.state));
+        }
+        line(text, "First index", Long.toString(contents.firstIndex()));
+        line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));
+        line(text, host == null ? "Segments" : "Entry files", Integer.toString(contents.files()));
+        if (host != null && found.group() == null) {
+            for (String name : host.groups()) {
+                line(text, "Group", name + ": " + host.describe(name));
+            }
+        }
+        return text.toString();
+    }
+
+    public static String json(FoundLog found, Head head, Consumer<String> notes) throws StorageException, IOException {
+        LogContents contents = found.log();
+        ClusterFile file = found.file();
+        StoredHost host = found.host();
+        HardState state = contents.hardState();
+        SnapshotMetadata snapshot = contents.snapshot();
+        String node = file == null
+                ? ""
+                : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":" + Texts.quoted(file.clusterName())
+                        + ",";
+        String kind = found.kind().equals(Kinds.NONE) ? "" : ",\"kind\":" + Texts.quoted(found.kind());
+        String groups = host == null || found.group() != null
+                ? ""
+                : host.groups().stream().map(Texts::quoted).collect(Collectors.joining(",", ",\"groups\":[", "]"));
+        return "{" + node + "\"hard_state\":{\"term\":" + Long.toUnsignedString(state.term()) + ",\"vote\":"
+                + Long.toUnsignedString(state.vote()) + ",\"commit\":" + state.commit() + "},\"conf_state\":"
+                + StatusJson.configuration(found.members(notes)) + ",\"snapshot\":{\"index\":"
+                + snapshot.index() + ",\"term\":" + Long.toUnsignedString(snapshot.term())
+                + (head.version == 0 ? "" : ",\"version\":" + head.version)
+                + (head.state == null ? "" : ",\"state\":" + Texts.quoted(head.state)) + ",\"conf_state\":"
+                + StatusJson.configuration(snapshot.confState()) + "},\"first_index\":" + contents.firstIndex()
+                + ",\"last_index\":" + contents.lastIndex() + ",\"last_term\":"
+                + Long.toUnsignedString(contents.lastTerm()) + kind + groups + "}\n";
+    }
+
+    private static void line(StringBuilder text, String name, String value) {
+        text.append(String.format("%-12s| %s%n", name, value));
+    }
+
+    private static String name(ClusterFile file) {
+        return "id " + Long.toUnsignedString(file.id()) + " of cluster \"" + file.clusterName() + "\", "
+                + file.state().name().toLowerCase(Locale.ROOT) + ", at " + file.address();
+    }
+
+    private static String members(ConfState state, FoundLog found, boolean raw) {
+        StringBuilder text = new StringBuilder("voters ").append(ids(state.voters(), found, raw));
+        text.append(", learners ").append(ids(state.learners(), found, raw));
+        if (!state.votersOutgoing().isEmpty()) {
+            text.append(", outgoing voters ").append(ids(state.votersOutgoing(), found, raw));
+            text.append(", next learners ").append(ids(state.learnersNext(), found, raw));
+            text.append(state.autoLeave() ? ", leaves the joint configuration by itself" : "");
+        }
+        return text.toString();
+    }
+
+    /** The ids, with the addresses where the directory knows them. */
+    private static String ids(List<Long> ids, FoundLog found, boolean raw) {
+        ClusterFile file = found.file();
+        return ids.stream()
+                .map(id -> {
+                    String address = file == null || raw
+                            ? null
+                            : file.peers().get(found.group() == null ? id : ReplicaRow.hostOf(id));
+                    return Long.toUnsignedString(id) + (address == null ? "" : "@" + address);
+                })
+                .collect(Collectors.joining(" ", "[", "]"));
+    }
+}
