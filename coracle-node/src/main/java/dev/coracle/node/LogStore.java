@@ -54,7 +54,8 @@ public interface LogStore extends AutoCloseable {
      * {@link Entry#encodedSize}, but at least one. Returns none if the entries have been deleted or replaced. Any
      * thread may call this, even during an append.
      *
-     * @throws StorageException if the disk fails or the stored data is damaged
+     * @throws StorageException if the disk fails or the stored data is damaged. The node repeats a read whose failure
+     *     {@linkplain StorageException#isTemporary is temporary}
      */
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 

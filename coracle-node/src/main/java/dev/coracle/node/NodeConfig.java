@@ -7,6 +7,7 @@ import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,6 +127,12 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder durableCommits(boolean value) {
             settings.durableCommits = value;
+            return this;
+        }
+
+        /** Sets the name by which the log line of a failure tells this node from those of other groups in its process. */
+        public Builder groupName(String value) {
+            settings.groupName = Objects.requireNonNull(value, "groupName");
             return this;
         }
 

@@ -106,7 +106,7 @@ public final class RaftNode implements AutoCloseable {
         }
         this.codec = codec;
         supportsConfChangeV2 = transport.takesNewerChanges();
-        lifecycle = new Lifecycle(settings.id);
+        lifecycle = new Lifecycle(settings.id, settings.groupName);
         shares = new Shares(settings, this::wakeLoop);
         requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, shares.requests, lifecycle);
         inbox = new Inbox(settings, shares.incoming, lifecycle);

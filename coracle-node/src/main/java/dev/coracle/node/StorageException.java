@@ -16,4 +16,12 @@ public class StorageException extends Exception {
     public StorageException(String message, Throwable cause) {
         super(message, cause);
     }
+
+    /**
+     * Tells whether {@link LogStore#read} may succeed later, as after a lack of file descriptors. Such a failure is the one
+     * exception to the rule above: the store remains usable, and the node reads again after a pause.
+     */
+    public boolean isTemporary() {
+        return false;
+    }
 }

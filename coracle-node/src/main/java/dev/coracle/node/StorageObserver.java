@@ -132,4 +132,10 @@ public interface StorageObserver {
      * and when it answers again. The tracking restarts in each term.
      */
     default void onPeerSilent(long peer, boolean silent) {}
+
+    /**
+     * Like {@link #onPeerSilent}, but for a whole host, on the leader of the hosts. There, that method is called for single
+     * replicas as well.
+     */
+    default void onHostSilent(long host, boolean silent) {}
 }

@@ -1020,8 +1020,8 @@ final class Mutants {
                     "a node campaigns whose disk hangs",
                     "docs/internals/log.md",
                     "internal/loop/Loop.java",
-                    "if (nodeState.isLeader() || !writes.diskHangs()) {",
-                    "if (nodeState.isLeader() || ticks.now() > 0) {"),
+                    "(!writes.diskHangs() && log.readFailure() == null)",
+                    "ticks.now() > 0"),
             node(
                     "heartbeats wait behind appends for a disk that hangs",
                     "docs/internals/log.md",

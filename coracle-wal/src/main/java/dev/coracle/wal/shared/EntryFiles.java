@@ -58,8 +58,9 @@ final class EntryFiles {
         }
     }
 
+    /** Asks the volume of {@code groups}, which need not be that of the host's directory. */
     boolean hasRoomFor(long bytes) throws IOException {
-        return disk.usableSpace(layout.directory()) >= bytes;
+        return disk.usableSpace(disk.exists(layout.groups()) ? layout.groups() : layout.directory()) >= bytes;
     }
 
     /**
@@ -137,13 +138,24 @@ final class EntryFiles {
     /** Reads and verifies all entries of a span. */
     List<Entry> read(long key, EntryFile file, EntryFile.Span span) throws GroupStorageException {
         Path path = pathOf(key, file.first());
-        try (DiskFile open = disk.open(path, Disk.Mode.READ)) {
+        try (DiskFile open = openToRead(key, path)) {
             requireLength(open, span.end());
             byte[] bytes = new byte[Math.toIntExact(span.end() - span.start())];
             open.read(ByteBuffer.wrap(bytes), span.start());
             return decode(key, span, bytes);
         } catch (IOException e) {
             throw failed(key, "read the bytes " + span.start() + " to " + span.end() + " of", path, e);
+        }
+    }
+
+    /** Of the reasons why a file cannot be opened, only its absence is damage. */
+    private DiskFile openToRead(long key, Path path) throws NoSuchFileException, GroupStorageException {
+        try {
+            return disk.open(path, Disk.Mode.READ);
+        } catch (NoSuchFileException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new GroupStorageException(key, path, e);
         }
     }
 

@@ -164,6 +164,10 @@ final class GroupLog {
         return chain.files().size() < before;
     }
 
+    synchronized HostStorage.Extent extent() {
+        return new HostStorage.Extent(state.commit(), chain.lastIndex());
+    }
+
     /** Returns the index of the newest committed snapshot, or 0. */
     synchronized long coveredIndex() {
         return newestSnapshot(state.commit());

@@ -34,7 +34,10 @@ final class GroupReader {
                     // The entries were released during the read, and housekeeping has deleted their file.
                     return List.of();
                 }
-                group.setFailure(e);
+                // A leader can send its snapshot in place of the entries that it covers.
+                if (!e.isTemporary() && page.next() > group.coveredIndex()) {
+                    group.setFailure(e);
+                }
                 throw e;
             }
         }

@@ -1,19 +1,36 @@
 package dev.coracle.wal.shared;
 
 import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
 
-/** A failure of one group's files. That group must stop; the store and its other groups can still be used. */
+/** A failure of one group's files. Unless it is temporary, that group must stop. The other groups can go on. */
 public final class GroupStorageException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     private final long group;
+    private final boolean temporary;
 
     GroupStorageException(long group, String problem, Throwable cause) {
         super(
                 "the replica with key " + group + " cannot use its log: " + problem + ". Repair the"
-                        + " disk or restore the file and start the group again, or replace this host under a new id",
+                        + " disk or restore the file and start the group again, rebuild this host's replicas by demoting and promoting it,"
+                        + " or replace it under a new id",
                 cause);
         this.group = group;
+        temporary = false;
+    }
+
+    /** A file that exists cannot be opened at present. */
+    GroupStorageException(long group, Path file, IOException cause) {
+        super("the replica with key " + group + " cannot open " + file + " (" + cause + ")", cause);
+        this.group = group;
+        temporary = true;
+    }
+
+    @Override
+    public boolean isTemporary() {
+        return temporary;
     }
 
     /** Returns the key of the group that failed. */

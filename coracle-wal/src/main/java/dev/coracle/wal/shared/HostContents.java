@@ -42,13 +42,18 @@ public final class HostContents {
         this.reader = new GroupReader(files, this::snapshots);
     }
 
-    /** Tells whether a directory is a host's, even if it has lost its journal. */
+    /** Tells whether a directory is a host's, even if it has lost one of its folders. */
     public static boolean isIn(Disk disk, Path directory) throws IOException {
         HostLayout layout = new HostLayout(directory);
-        return disk.exists(directory)
-                && disk.attributes(disk.realPath(directory)).kind() == Disk.Attributes.Kind.DIRECTORY
-                && disk.exists(layout.groups())
-                && (disk.exists(layout.group(HostStorage.ROOT)) || disk.exists(layout.summaries()));
+        if (!disk.exists(directory)
+                || disk.attributes(disk.realPath(directory)).kind() != Disk.Attributes.Kind.DIRECTORY) {
+            return false;
+        }
+        // A member's own log store may have folders of any name, but only a member has "snap" at the top.
+        boolean hasJournal = disk.exists(layout.journal()) && !disk.exists(directory.resolve("snap"));
+        return disk.exists(layout.groups())
+                ? hasJournal || disk.exists(layout.group(HostStorage.ROOT)) || disk.exists(layout.summaries())
+                : hasJournal && disk.exists(layout.summaries());
     }
 
     /**

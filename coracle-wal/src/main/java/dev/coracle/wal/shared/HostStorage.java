@@ -1,15 +1,20 @@
 package dev.coracle.wal.shared;
 
 import dev.coracle.node.Agent;
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.FileSnapshotStore;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +25,12 @@ import org.jspecify.annotations.Nullable;
 public final class HostStorage implements AutoCloseable {
     /** The key of the root group. */
     public static final long ROOT = 0;
+
+    /** How far a replica's log reaches. */
+    public record Extent(long commit, long lastIndex) {
+        /** That of a key without records. */
+        public static final Extent EMPTY = new Extent(0, 0);
+    }
 
     private final Disk disk;
     private final HostLayout layout;
@@ -89,9 +100,27 @@ public final class HostStorage implements AutoCloseable {
         return view;
     }
 
+    /** Returns how far a replica's log reaches, whether or not the replica runs. Reads no file once the log is open. */
+    public Extent extent(long key) throws StorageException {
+        return log().extent(key);
+    }
+
     /** Returns the sorted keys that have a log, including damaged ones. */
     public List<Long> keys() throws StorageException {
         return log().groups();
+    }
+
+    /** Returns the sorted keys that have a log or a directory. A machine on disk has its directory before its first record. */
+    public List<Long> keysWithFiles() throws StorageException {
+        SortedSet<Long> keys = new TreeSet<>(keys());
+        try {
+            Directories.contents(disk, layout.groups()).stream()
+                    .filter(name -> name.matches("[0-7][0-9a-f]{15}"))
+                    .forEach(name -> keys.add(HexFormat.fromHexDigitsToLong(name)));
+        } catch (IOException e) {
+            throw new StorageException("cannot list " + layout.groups() + " (" + e + ")", e);
+        }
+        return List.copyOf(keys);
     }
 
     /**

@@ -97,6 +97,10 @@ public final class SharedLogStore implements LogStore {
                 .toList();
     }
 
+    HostStorage.Extent extent(long group) {
+        return find(group).extent();
+    }
+
     /**
      * Returns what a group's log holds now, after making it durable. Any thread may call this, any number of times,
      * while no replica of the group is writing. A group that has failed is usable again if its files are sound now.

@@ -15,7 +15,9 @@ import org.slf4j.LoggerFactory;
 public final class Lifecycle {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
-    private final long id;
+    /** What log lines call the node. */
+    private final String name;
+
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
     /**
@@ -28,7 +30,12 @@ public final class Lifecycle {
     private volatile boolean stopped;
 
     public Lifecycle(long id) {
-        this.id = id;
+        this(id, "");
+    }
+
+    /** @param groupName empty unless the process runs many groups */
+    public Lifecycle(long id, String groupName) {
+        name = (groupName.isEmpty() ? "" : "group \"" + groupName + "\": ") + "node " + Long.toUnsignedString(id);
     }
 
     /** Tells whether the node has stopped, after which its workers only clean up. */
@@ -72,9 +79,9 @@ public final class Lifecycle {
         stopped = true;
         try {
             if (first) {
-                LOGGER.error("node {} stops", Long.toUnsignedString(id), cause);
+                LOGGER.error("{} stops", name, cause);
             } else if (alreadyClosed) {
-                LOGGER.warn("node {}: failure after the node was closed", Long.toUnsignedString(id), cause);
+                LOGGER.warn("{}: failure after the node was closed", name, cause);
             }
             notifyListener();
         } catch (OutOfMemoryError e) {

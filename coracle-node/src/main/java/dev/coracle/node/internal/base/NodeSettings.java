@@ -31,6 +31,7 @@ public final class NodeSettings implements Cloneable {
     public boolean checkQuorum = true;
     public boolean shareCommit;
     public boolean durableCommits;
+    public String groupName = "";
     public boolean fastFailover;
     public boolean stepDownOnRemoval = true;
     public long maxSizePerMessage = 1 << 20;

@@ -12,6 +12,9 @@ import dev.coracle.raft.Message;
  * long this node takes to apply the entries up to that index. Used only by the node's event loop.
  */
 public final class Readiness {
+    // NB: do not reword this text. Hosts and their tools search the reasons of replicas for it.
+    private static final String NO_LEADER = "it knows no leader";
+
     private static final long NO_TARGET = -1;
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -30,6 +33,7 @@ public final class Readiness {
     private boolean knowsLeaderCommit;
 
     private long firstHeardTick = NEVER;
+    private long lastHeardTick;
 
     /**
      * Whether the leader has sent this node an append. A leader sends no appends to a follower that needs a snapshot.
@@ -52,18 +56,28 @@ public final class Readiness {
      */
     private boolean caughtUp;
 
+    /** Whether the snapshot of the start is still being restored. The applied index counts it from the beginning. */
+    private boolean restoring;
+
     public Readiness(NodeSettings settings, NodeState nodeState, Ticks ticks, StoredLog log, Health health) {
         this.electionTicks = settings.electionTicks;
         this.nodeState = nodeState;
         this.ticks = ticks;
         this.log = log;
         this.health = health;
+        restoring = log.snapshotMetadata().index() > 0;
+    }
+
+    /** Records that the state machine has restored a snapshot. */
+    public void onRestored() {
+        restoring = false;
     }
 
     /** Records a message from the current leader. */
     public void heard(Message message) {
         receivesAppends |= message instanceof Message.Append;
         firstHeardTick = Math.min(firstHeardTick, ticks.now());
+        lastHeardTick = ticks.now();
         knowsLeaderCommit |= receivesAppends || ticks.now() > firstHeardTick;
     }
 
@@ -101,9 +115,13 @@ public final class Readiness {
             return hanging;
         }
         if (!nodeState.knowsLeader()) {
-            return "it knows no leader";
+            return NO_LEADER;
         }
-        if (nodeState.applied() < snapshotIndex) {
+        if (!nodeState.isLeader() && ticks.now() - lastHeardTick > Health.HANG_TIMEOUTS * electionTicks) {
+            // A node that does not vote never campaigns, and so never forgets its last leader.
+            return NO_LEADER + ": the last one has been silent for three election timeouts";
+        }
+        if (restoring || nodeState.applied() < snapshotIndex) {
             return "it is restoring the snapshot at entry " + snapshotIndex;
         }
         boolean lacksEntries = !nodeState.isLeader() && log.lastIndex() < nodeState.leaderCommit();

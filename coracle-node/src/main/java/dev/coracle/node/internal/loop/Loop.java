@@ -422,6 +422,7 @@ public final class Loop extends NodeAgent {
                 applierReads.reads().forEach(openRequests::forget);
             } else if (done instanceof ApplyWork.Restore restore) {
                 nodeState.appliedTo(restore.snapshot.index());
+                readiness.onRestored();
                 snapshots.onRestored(restore.snapshot, restore.bytes);
             } else if (done instanceof ApplyWork.Pin pin) {
                 snapshots.onPinned(pin);
@@ -453,7 +454,7 @@ public final class Loop extends NodeAgent {
         FetchWork done = channels.fetched().poll();
         while (done != null) {
             count++;
-            core.entriesFetched(log.onFetched(done));
+            log.onFetched(done, core::entriesFetched);
             done = channels.fetched().poll();
         }
         return count;
@@ -474,8 +475,10 @@ public final class Loop extends NodeAgent {
             commitStalls.tick();
             log.lent().tick(this::onSilentFollower);
             electionPolicy.tick();
-            if (nodeState.isLeader() || !writes.diskHangs()) {
+            log.resumeReads(core::entriesFetched);
+            if (nodeState.isLeader() || (!writes.diskHangs() && log.readFailure() == null)) {
                 // A follower with a hung disk gets no ticks: it would campaign, but could not persist its own vote.
+                // Nor does one that cannot read its log, which a campaign searches for changes of members.
                 core.tick();
             }
         }

@@ -15,6 +15,8 @@ import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.raft.RawNode;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Collects a {@link NodeStatus} from the node's components. Used only by the node's event loop. */
 final class StatusReporter {
@@ -62,7 +64,12 @@ final class StatusReporter {
     }
 
     NodeStatus status(long nowNanos) {
-        String fault = health.fault();
+        String readFailure = log.readFailure();
+        List<String> warnings = Stream.of(
+                        health.fault(),
+                        readFailure == null ? null : "it cannot read its log at present: " + readFailure)
+                .filter(Objects::nonNull)
+                .toList();
         long usableBytes = store.usableBytes();
         return new NodeStatus(
                 core.status(),
@@ -76,7 +83,7 @@ final class StatusReporter {
                 nodeState.leaderCommit(),
                 proposals.size(),
                 writes.hasRoom() ? readiness.unreadyReason(schedule.newest().index()) : "its disk does not keep up",
-                fault == null ? List.of() : List.of(fault),
+                warnings,
                 new Vitals(
                         peers.silentPeers(),
                         peers.toleratedFailures(),

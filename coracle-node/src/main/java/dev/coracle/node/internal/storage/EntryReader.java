@@ -51,10 +51,14 @@ public final class EntryReader extends NodeAgent {
         try {
             next.entries = read(settings, log, next.low, next.high, next.maxSize);
         } catch (StorageException e) {
-            if (!next.optional) {
+            if (e.isTemporary()) {
+                next.temporaryFailure = String.valueOf(e.getMessage());
+            } else if (next.optional) {
+                LOG.warn(
+                        "the entries from {} on cannot be read, so the snapshot is sent: {}", next.low, e.getMessage());
+            } else {
                 throw e;
             }
-            LOG.warn("the entries from {} on cannot be read, so the snapshot is sent: {}", next.low, e.getMessage());
         }
         Check.that(finished.offer(next), "more reads came back than were handed out");
         wakeLoop.run();

@@ -3,6 +3,7 @@ package dev.coracle.node.internal.storage;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.TermIndex;
+import dev.coracle.node.internal.base.Logging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.Shares;
 import dev.coracle.node.internal.work.FetchWork;
@@ -18,12 +19,16 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.raft.Storage;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The Raft core's view of the stored log. It knows the terms of all entries, and caches the newest entries in memory.
@@ -50,6 +55,8 @@ public final class StoredLog implements Storage {
      * repeatedly, so its pauses grow with their number.
      */
     private static final int MAX_CACHED_ENTRIES = 8 << 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final NodeSettings settings;
     private final LogStore store;
@@ -91,6 +98,12 @@ public final class StoredLog implements Storage {
 
     private final Map<Long, FetchWork> fetched = new LinkedHashMap<>();
     private final ArrayDeque<FetchWork> waiting = new ArrayDeque<>();
+
+    /** The reads that have failed temporarily since the last tick. They stay in {@link #fetching} until the next. */
+    private final List<FetchWork> postponed = new ArrayList<>();
+
+    /** Why reads fail temporarily; null once a tick has found none under way, or one has succeeded. */
+    private @Nullable String readFailure;
 
     StoredLog(
             NodeSettings settings,
@@ -308,7 +321,9 @@ public final class StoredLog implements Storage {
     public long compact(long index) {
         long upTo = index;
         for (FetchWork read : fetching.values()) {
-            upTo = Math.min(upTo, read.low - 1);
+            if (!postponed.contains(read)) {
+                upTo = Math.min(upTo, read.low - 1);
+            }
         }
         if (upTo < firstIndex()) {
             return firstIndex() - 1;
@@ -327,22 +342,50 @@ public final class StoredLog implements Storage {
     // ---- reading entries from disk
 
     /**
-     * Stores the entries of a finished disk read. Returns the Raft core's original request for them, which the caller
-     * passes to the core so that it asks again.
+     * Stores the entries of a finished disk read. A read that has failed temporarily waits for {@link #resumeReads}.
+     *
+     * @param core gets the Raft core's original request for the entries, so that the core asks again
      */
-    public EntryFetch onFetched(FetchWork work) {
-        fetching.remove(work.fetch.to());
-        lent.onRead(work.fetch, work.maxSize, work.entries);
+    public void onFetched(FetchWork work, Consumer<EntryFetch> core) {
+        while (!waiting.isEmpty() && fetches.offer(waiting.peekFirst())) {
+            waiting.removeFirst();
+            wakeReader.run();
+        }
+        if (work.temporaryFailure != null && readFailure == null) {
+            LOG.warn("entries cannot be read at present, and each tick tries again: {}", work.temporaryFailure);
+        }
+        readFailure = work.temporaryFailure;
+        if (readFailure != null) {
+            postponed.add(work);
+            return;
+        }
         if (!work.entries.isEmpty()) {
             fetched.put(work.fetch.to(), work);
         } else if (work.optional) {
             terms.compact(recoveredIndex);
         }
-        while (!waiting.isEmpty() && fetches.offer(waiting.peekFirst())) {
-            waiting.removeFirst();
-            wakeReader.run();
+        end(work, core);
+    }
+
+    /** Lets the Raft core ask again for the entries whose reads have failed temporarily. Called at each tick. */
+    public void resumeReads(Consumer<EntryFetch> core) {
+        if (fetching.isEmpty()) {
+            readFailure = null;
         }
-        return work.fetch;
+        while (!postponed.isEmpty()) {
+            end(postponed.remove(0), core);
+        }
+    }
+
+    private void end(FetchWork work, Consumer<EntryFetch> core) {
+        fetching.remove(work.fetch.to());
+        lent.onRead(work.fetch, work.maxSize, work.entries);
+        core.accept(work.fetch);
+    }
+
+    /** Returns why entries cannot be read from disk at present, or null if they can. */
+    public @Nullable String readFailure() {
+        return readFailure;
     }
 
     /** Discards the entries that were read from disk for a follower which does not answer. */

@@ -3,6 +3,7 @@ package dev.coracle.node.internal.work;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryFetch;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request from the event loop to read the log entries in [low, high) from disk. A background worker fills in the
@@ -22,6 +23,9 @@ public final class FetchWork {
 
     /** The entries that were read. The entry reader sets them before it returns this request. */
     public List<Entry> entries = List.of();
+
+    /** Why the entries cannot be read at present, or null. Set by the entry reader. */
+    public @Nullable String temporaryFailure;
 
     public FetchWork(EntryFetch fetch, long low, long high, long maxSize, boolean optional) {
         this.optional = optional;
