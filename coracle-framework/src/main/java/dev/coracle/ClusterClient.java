@@ -176,6 +176,14 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
+     * Tells whether a member or a host may stop now, as {@link Raft#canStop} and {@link RaftHost#canStop} do. Fails with an
+     * {@link IOException} if no member answers.
+     */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        return calls.canStop(id);
+    }
+
+    /**
      * What the cluster runs, as the member has said that last answered {@link #members} or {@link #status}. Empty before that,
      * and if that member's version does not tell. Asks nobody.
      */

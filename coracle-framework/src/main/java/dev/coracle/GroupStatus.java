@@ -17,6 +17,9 @@ import java.util.Optional;
  * @param voters the ids of the hosts whose replicas vote, ascending; empty unless the replica runs
  * @param toleratedFailures on the leader, how many more voters may fail before commits stop; otherwise -1
  * @param problem why the replica does not run, and what to do
+ * @param warnings the running replica's {@link RaftStatus#warnings}; empty if its host's version does not say
+ * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its host's
+ *     version does not say
  */
 public record GroupStatus(
         String name,
@@ -29,7 +32,9 @@ public record GroupStatus(
         long applied,
         List<Long> voters,
         int toleratedFailures,
-        Optional<String> problem) {
+        Optional<String> problem,
+        List<String> warnings,
+        String unreadyReason) {
     /** The state of a replica. */
     public enum State {
         /** It waits for its group to be created, for its host to be added, or for its turn to start. */
@@ -40,8 +45,38 @@ public record GroupStatus(
         STOPPED
     }
 
-    /** Copies the list. */
+    /** Copies the lists. */
     public GroupStatus {
         voters = List.copyOf(voters);
+        warnings = List.copyOf(warnings);
+    }
+
+    /** A status without warnings and readiness. */
+    public GroupStatus(
+            String name,
+            String type,
+            long clusterId,
+            State state,
+            long leader,
+            long term,
+            long commit,
+            long applied,
+            List<Long> voters,
+            int toleratedFailures,
+            Optional<String> problem) {
+        this(
+                name,
+                type,
+                clusterId,
+                state,
+                leader,
+                term,
+                commit,
+                applied,
+                voters,
+                toleratedFailures,
+                problem,
+                List.of(),
+                "");
     }
 }

@@ -6,10 +6,12 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.client.GroupAdministration;
 import dev.coracle.internal.client.GroupClients;
 import dev.coracle.internal.client.HostBackups;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.membership.RemoveLostTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.placement.RootRules;
 import dev.coracle.internal.request.PendingRequests;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>It stays with its cluster as a {@link RaftClient} does. A group that is flooded or blocked, or whose codec blocks, delays no
- * other group. Under {@link RaftHostBuilder#certificateRoles}, {@link #status}, backups, {@link #balanceLeaders} and {@link #remove} need
- * an administrator's certificate.
+ * other group. Under {@link RaftHostBuilder#certificateRoles}, everything but {@link #client}, {@link #shards} and
+ * {@link #members} needs an administrator's certificate.
  */
 public final class HostClient implements AutoCloseable {
     private static final long MAX_OPERATOR_BYTES = 1 << 20;
@@ -149,6 +152,7 @@ public final class HostClient implements AutoCloseable {
     private final PendingRequests rootRequests;
     private final OperatorCalls calls;
     private final GroupClients groups;
+    private final GroupAdministration administration;
     private final Supplier<Long> nonces;
     private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
 
@@ -170,6 +174,7 @@ public final class HostClient implements AutoCloseable {
         calls = new OperatorCalls(root.cluster(), caller, worker, origin, timeout);
         groups = new GroupClients(
                 origin, caller, worker, threads.reserved().dependents(), builder.maxPendingBytes, timeout);
+        administration = new GroupAdministration(calls, groups, caller);
         nonces = world.random()::nextLong;
     }
 
@@ -231,6 +236,41 @@ public final class HostClient implements AutoCloseable {
         return calls.hostStatus(host.address());
     }
 
+    /** Tells whether a host may stop now, as {@link RaftHost#canStop} does. Fails with an {@link IOException} if none answers. */
+    public CompletableFuture<StopCheck> canStop(long hostId) {
+        return calls.canStop(hostId);
+    }
+
+    /**
+     * Lets a host's replica of a group take a snapshot, as {@link ClusterClient#snapshot} does; gives the index that it covers.
+     * Fails with an {@link IOException} if there is no such replica, or it does not run.
+     */
+    public CompletableFuture<Long> snapshot(String group, long hostId) {
+        return administration.snapshot(group, hostId);
+    }
+
+    /**
+     * Compares the states of a group's replicas, as {@link Raft#verify} does. The ids in the result are those of their hosts.
+     *
+     * @param timeout how long it may take, greater than 0
+     */
+    public CompletableFuture<Verification> verify(String group, Duration timeout) {
+        return administration.verify(group, timeout);
+    }
+
+    /** Hands a group's leadership to its replica on a host, as {@link Raft#transferLeadership} does. */
+    public CompletableFuture<@Nullable Void> transferLeadership(String group, long hostId) {
+        return administration.transferLeadership(group, hostId);
+    }
+
+    /**
+     * Starts a host's stopped replica of a group again, as {@link RaftHost#restart} does. Waits up to an hour for its restore, and
+     * fails with an {@link IOException} that has the reason if it cannot start.
+     */
+    public CompletableFuture<@Nullable Void> restart(String group, long hostId) {
+        return administration.restart(group, hostId);
+    }
+
     /**
      * Spreads the groups' leaders evenly over the hosts, and gives how many have moved. Fails with an {@link IOException} if no
      * host answers, or some could not be moved.
@@ -250,6 +290,16 @@ public final class HostClient implements AutoCloseable {
         new HostBackups(calls).writeAll(out);
     }
 
+    /**
+     * Writes a backup of some groups in the same format, for example of all but one that has stopped. A restore needs all shards
+     * of a set, but can take them from several backups.
+     *
+     * @throws IllegalArgumentException if there is no group of such a name
+     */
+    public void backup(Collection<String> groups, OutputStream out) throws IOException {
+        new HostBackups(calls).write(groups, out);
+    }
+
     /** Writes a backup of one group, which may be a shard, in the format of {@link Raft#backup}. See {@link #backup}. */
     public void backupGroup(String name, OutputStream out) throws IOException {
         new HostBackups(calls).writeGroup(name, out);
@@ -262,6 +312,14 @@ public final class HostClient implements AutoCloseable {
     public CompletableFuture<@Nullable Void> remove(long hostId) {
         return rootRequests.sendVoid(
                 new RemoveTask(hostId), RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_GROUPS));
+    }
+
+    /**
+     * Removes a host whose files are gone for good. Unlike {@link #remove}, it does not wait for groups that cannot change their
+     * members at present; they give the host up when they run again. Refused if the host answers.
+     */
+    public CompletableFuture<@Nullable Void> removeLost(long hostId) {
+        return rootRequests.sendVoid(new RemoveLostTask(hostId));
     }
 
     /** Closes this client and those of its groups. Requests that are under way fail, and may be done or not. */

@@ -39,8 +39,8 @@ public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) 
     }
 
     /**
-     * The groups that need attention most: those without a known leader, stopped ones, those that tolerate no failure, and then
-     * those with the most entries to apply.
+     * The groups that need attention most: those without a known leader, stopped ones, those with warnings, those that are not
+     * ready, those that tolerate no failure, and then those with the most entries to apply.
      *
      * @param limit the greatest number of groups; not negative
      */
@@ -48,6 +48,8 @@ public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) 
         return groups.stream()
                 .sorted(Comparator.comparing((GroupStatus group) -> group.leader() != 0)
                         .thenComparing(group -> group.state() != GroupStatus.State.STOPPED)
+                        .thenComparing(group -> group.warnings().isEmpty())
+                        .thenComparing(group -> group.unreadyReason().isEmpty())
                         .thenComparing(group -> group.toleratedFailures() != 0)
                         .thenComparingLong(group -> group.applied() - group.commit()))
                 .limit(limit)

@@ -33,6 +33,8 @@ import java.util.List;
  * @param heap that of its process; {@link Heap#UNKNOWN} if its version does not say
  * @param sessionBytes the results that it keeps on the heap for client sessions; 0 if its version does not say
  * @param usage its state's size against the limits; empty if its state machine or its version does not say
+ * @param groups a host's replicas in numbers; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader and indexes above are
+ *     those of its list of groups, and say nothing about the groups themselves
  */
 public record MemberReport(
         Member member,
@@ -55,13 +57,62 @@ public record MemberReport(
         int formatLevel,
         Heap heap,
         long sessionBytes,
-        List<Usage> usage) {
+        List<Usage> usage,
+        GroupCounts groups) {
 
     /** Copies the lists. */
     public MemberReport {
         warnings = List.copyOf(warnings);
         transfers = List.copyOf(transfers);
         usage = List.copyOf(usage);
+    }
+
+    /** A report without groups. */
+    public MemberReport(
+            Member member,
+            String silence,
+            String version,
+            long term,
+            long leader,
+            Duration leaderFor,
+            long commit,
+            long applied,
+            long lastIndex,
+            long snapshotIndex,
+            long usableBytes,
+            List<String> warnings,
+            String unreadyReason,
+            Vitals vitals,
+            int level,
+            int applicationVersion,
+            List<SnapshotTransfer> transfers,
+            int formatLevel,
+            Heap heap,
+            long sessionBytes,
+            List<Usage> usage) {
+        this(
+                member,
+                silence,
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                unreadyReason,
+                vitals,
+                level,
+                applicationVersion,
+                transfers,
+                formatLevel,
+                heap,
+                sessionBytes,
+                usage,
+                GroupCounts.UNKNOWN);
     }
 
     /** A report without usage. */

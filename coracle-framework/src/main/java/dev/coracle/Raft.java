@@ -3,17 +3,19 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.hosted.PendingReplica;
 import dev.coracle.internal.hosted.ReplicaCalls;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.LeaveJointTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.status.StopSurvey;
 import dev.coracle.internal.verify.Verifier;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -24,9 +26,11 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The threads of the node run no callback of a future: see {@link RaftBuilder#callbackExecutor}. Waiting for a future that a
  * method returns, or polling it, does not wait for any callback.
  *
- * <p>{@link StateMachine#apply} may wait for {@link #statusAsync}, {@link #reports} and {@link #stepDown}, and with a timeout
+ * <p>{@link StateMachine#apply} may wait for {@link #statusAsync}, {@link #reports}, {@link #canStop} and {@link #stepDown}, and with a timeout
  * for {@link #stopped}. The other requests need the thread that runs it, at least when this member leads. Waiting there for one of
  * them, or for a stage that depends on one, throws {@link IllegalStateException}.
  *
@@ -62,20 +66,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
-    private final Settings<C, R, S> settings;
-    private final GroupEngine<C, R, S> engine;
-    private final PendingRequests requests;
-    private final CommandSender<C, R> commands;
+    // Invariant: exactly one of the two is set.
+    private final @Nullable GroupEngine<C, R, S> own;
+    private final @Nullable PendingReplica<C, R, S> pending;
 
     /** Whether a {@link RaftHost} decides the members. */
     private final boolean hosted;
 
     Raft(GroupEngine<C, R, S> engine, boolean hosted) {
+        this.own = engine;
+        this.pending = null;
         this.hosted = hosted;
-        this.settings = engine.settings();
-        this.engine = engine;
-        this.requests = engine.requests();
-        this.commands = engine.commands();
+    }
+
+    Raft(PendingReplica<C, R, S> pending) {
+        this.own = null;
+        this.pending = pending;
+        this.hosted = true;
     }
 
     /** Begins to configure a member that replicates {@code machine}, which nobody else may change from now on. */
@@ -91,7 +98,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @Override
     public CompletableFuture<R> propose(C command) {
-        return propose(command, settings.requestTimeout);
+        return propose(command, timeout());
     }
 
     /**
@@ -102,7 +109,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        return commands.propose(command, timeout);
+        GroupEngine<C, R, S> engine = running();
+        return engine == null ? notRunning() : engine.commands().propose(command, timeout);
     }
 
     /**
@@ -113,7 +121,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if the codec refuses the command
      */
     public CompletableFuture<Applied<R>> proposeWithIndex(C command) {
-        return commands.proposeWithIndex(command, settings.requestTimeout);
+        return request(engine -> engine.commands().proposeWithIndex(command, timeout()));
     }
 
     /**
@@ -121,7 +129,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * however often it must be tried. Sessions cost a place in the replicated state, so a client opens one and keeps it.
      */
     public CompletableFuture<ClientSession<C, R>> openSession() {
-        return commands.openSession(window -> new ClientSession<>(commands, window));
+        return request(
+                engine -> engine.commands().openSession(window -> new ClientSession<>(engine.commands(), window)));
     }
 
     /**
@@ -140,7 +149,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if {@code nextSequence} is not greater than 0
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
-        return new ClientSession<>(commands, SessionWindow.resumed(id, nextSequence));
+        return new ClientSession<>(engine().commands(), SessionWindow.resumed(id, nextSequence));
     }
 
     /**
@@ -149,13 +158,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @param query see {@link #read(Consistency, Function, Duration)}
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(Function<? super S, ? extends T> query) {
-        return read(Consistency.LINEARIZABLE, query, settings.requestTimeout);
+        return read(Consistency.LINEARIZABLE, query, timeout());
     }
 
     /** The same within {@link RaftBuilder#requestTimeout}. */
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query) {
-        return read(consistency, query, settings.requestTimeout);
+        return read(consistency, query, timeout());
     }
 
     /**
@@ -167,7 +176,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
-        return engine.reads().read(consistency, query, timeout);
+        GroupEngine<C, R, S> engine = running();
+        return engine == null ? notRunning() : engine.reads().read(consistency, query, timeout);
     }
 
     /**
@@ -178,7 +188,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public <T extends @Nullable Object> CompletableFuture<T> readAt(
             long index, Function<? super S, ? extends T> query) {
-        return engine.reads().readAt(index, query);
+        return request(engine -> engine.reads().readAt(index, query));
     }
 
     /**
@@ -186,22 +196,22 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * behind lets the future fail, with its name in the text.
      */
     public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
-        return engine.reads().awaitAppliedEverywhere(index);
+        return this.<@Nullable Void>request(engine -> engine.reads().awaitAppliedEverywhere(index));
     }
 
     /** This member's id. */
     public long id() {
-        return engine.node().id();
+        return engineOrRoot().node().id();
     }
 
     /** The address that the other members use, with the port that was bound. */
     public String raftAddress() {
-        return engine.context().contacts().ownAddress();
+        return engineOrRoot().context().contacts().ownAddress();
     }
 
     /** The member that leads, as far as this member knows. */
     public Optional<Member> leader() {
-        return engine.view().leaderMember();
+        return running() == null ? Optional.empty() : engine().view().leaderMember();
     }
 
     /**
@@ -209,12 +219,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * on the leader alone, see {@link RaftListener}.
      */
     public boolean isLeader() {
-        return engine.node().leader() == id();
+        return running() != null && engine().node().leader() == id();
     }
 
     /** The current term, as far as this member knows. Unlike {@link #status()}, it does not wait for the node. */
     public long term() {
-        return engine.node().term();
+        return running() == null ? 0 : engine().node().term();
     }
 
     /**
@@ -222,17 +232,17 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * cluster takes requests then.
      */
     public CompletableFuture<Member> awaitLeader() {
-        return engine.reads().awaitLeader();
+        return request(engine -> engine.reads().awaitLeader());
     }
 
     /** The members, ascending by id, as of the last configuration that this member has applied. */
     public List<Member> members() {
-        return engine.view().members();
+        return running() == null ? List.of() : engine().view().members();
     }
 
     /** This member's {@link RaftBuilder#applicationVersion}. */
     public int applicationVersion() {
-        return engine.context().versions().own().application();
+        return engineOrRoot().context().versions().own().application();
     }
 
     /**
@@ -241,7 +251,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * version. Use it to decide which features to offer, never inside {@code apply}.
      */
     public int lowestApplicationVersion() {
-        return engine.context().versions().lowestApplicationVersion();
+        return engineOrRoot().context().versions().lowestApplicationVersion();
     }
 
     /**
@@ -249,7 +259,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * See {@link RaftBuilder#commandVersion}.
      */
     public int requiredApplicationVersion() {
-        return engine.context().versions().required().application();
+        return engineOrRoot().context().versions().required().application();
     }
 
     /**
@@ -266,36 +276,41 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * credentials that do not reveal their certificate. Does not wait.
      */
     public Optional<Instant> certificateExpiry() {
-        return engine.context().certificateExpiry();
+        return engineOrRoot().context().certificateExpiry();
     }
 
     /** What this member knows about itself, without waiting. */
     public CompletableFuture<RaftStatus> statusAsync() {
-        Promise<RaftStatus> promise = engine.callbacks().newUnguardedPromise();
-        engine.status().status(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
-        return promise;
+        return inspect((engine, reply) -> engine.status().status(deadline(), reply));
     }
 
     /** The cluster's {@linkplain RaftBuilder#clusterName name}. */
     public String clusterName() {
-        return engine.context().identity().clusterName();
+        return engineOrRoot().context().identity().clusterName();
     }
 
     /** The cluster's id, which is never 0. A cluster that was restored or recovered has a new one. */
     public long clusterId() {
-        return engine.context().identity().clusterId();
+        return engine().context().identity().clusterId();
     }
 
     /** Whose protocol the cluster speaks. */
     public Dialect dialect() {
-        return engine.context().identity().dialect();
+        return engineOrRoot().context().identity().dialect();
     }
 
     /** What each member says of itself, ascending by id; one that does not answer has a report that says so. */
     public CompletableFuture<List<MemberReport>> reports() {
-        Promise<List<MemberReport>> promise = engine.callbacks().newUnguardedPromise();
-        engine.reports().collect(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
-        return promise;
+        return inspect((engine, reply) -> engine.reports().collect(deadline(), reply));
+    }
+
+    /**
+     * Asks all members, and tells whether the cluster keeps a majority that can commit without one of them. A member whose
+     * version reports no status does not count towards that majority.
+     */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        return inspect((engine, reply) -> engine.reports()
+                .collect(deadline(), Replies.onDone(reply, reports -> reply.done(StopSurvey.ofMember(id, reports)))));
     }
 
     /**
@@ -306,24 +321,29 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @param timeout how long it may take, greater than 0; each member writes its state up to twice
      */
     public CompletableFuture<Verification> verify(Duration timeout) {
+        return request(engine -> verify(engine, timeout));
+    }
+
+    private CompletableFuture<Verification> verify(GroupEngine<C, R, S> engine, Duration timeout) {
+        PendingRequests requests = engine.requests();
         Verifier verifier = engine.newVerifier(requests.deadline(timeout));
         Promise<Verification> promise = requests.newPromise();
-        PendingRequests.Request<Verification> pending =
+        PendingRequests.Request<Verification> request =
                 requests.newRequest(promise, PendingRequests.REQUEST_OVERHEAD_BYTES);
-        if (!pending.tryAdmit()) {
+        if (!request.tryAdmit()) {
             return promise;
         }
         if (dialect() == Dialect.NATIVE) {
-            verifier.run(members(), pending);
+            verifier.run(members(), request);
         } else {
-            pending.failed(Replies.refused("a cluster of raft-rs's dialect cannot be verified"));
+            request.failed(Replies.refused("a cluster of raft-rs's dialect cannot be verified"));
         }
         return promise;
     }
 
     /** Hands leadership to a voter; done when it leads. Nothing is done if it leads already. */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
-        return requests.sendVoid(new TransferTask(id));
+        return send(new TransferTask(id));
     }
 
     /**
@@ -332,9 +352,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * connections, or after it has started again; to change a leader that is well, use {@link #transferLeadership}.
      */
     public void campaign() {
-        RaftNode node = engine.node().get();
+        RaftNode node = running() == null ? null : engine().node().get();
         if (node != null) {
-            node.campaign(requests.deadline(settings.requestTimeout), Replies.ignored());
+            node.campaign(deadline(), Replies.ignored());
         }
     }
 
@@ -344,16 +364,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> stepDown(long term) {
-        Promise<@Nullable Void> promise = engine.callbacks().newUnguardedPromise();
-        Reply<@Nullable Void> answer = requests.newRequest(promise, 0);
-        long deadlineNanos = requests.deadline(settings.requestTimeout);
-        engine.leadership().stepDown(term, deadlineNanos, Replies.onDone(answer, done -> answer.done(null)));
-        return promise;
+        return this.<@Nullable Void>inspect((engine, reply) ->
+                engine.leadership().stepDown(term, deadline(), Replies.onDone(reply, done -> reply.done(null))));
     }
 
     /** Ends a joint configuration that waits for it; refused if the configuration is not joint. */
     public CompletableFuture<@Nullable Void> leaveJoint() {
-        return requests.sendVoid(new LeaveJointTask());
+        return send(new LeaveJointTask());
     }
 
     /**
@@ -362,13 +379,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * reaches none logs a warning, and takes a snapshot of what it knows to be committed.
      */
     public CompletableFuture<Long> snapshot() {
-        Promise<Long> promise = requests.newPromise();
-        Reply<Long> answer = requests.newRequest(promise, 0);
-        engine.snapshots()
-                .take(
-                        requests.deadline(settings.requestTimeout),
-                        Replies.onDone(answer, snapshot -> answer.done(snapshot.index())));
-        return promise;
+        return request(engine -> {
+            Promise<Long> promise = engine.requests().newPromise();
+            Reply<Long> answer = engine.requests().newRequest(promise, 0);
+            engine.snapshots().take(deadline(), Replies.onDone(answer, snapshot -> answer.done(snapshot.index())));
+            return promise;
+        });
     }
 
     /**
@@ -386,8 +402,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         if (dialect() != Dialect.NATIVE) {
             throw new IllegalStateException(BackupSource.NO_BACKUPS);
         }
+        PendingRequests requests = engine().requests();
         Promise<BackupSource.Opened> promise = requests.newPromise();
-        engine.backups()
+        engine().backups()
                 .open(requests.deadline(PendingRequests.MAX_TIMEOUT), requests.newRequest(promise, 0), promise::fail);
         BackupSource.Opened opened;
         try {
@@ -418,8 +435,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public CompletableFuture<@Nullable Void> leave() {
         return hosted
                 ? refuseChange()
-                : requests.withoutResult(
-                        reply -> engine.departure().leave(requests.deadline(settings.requestTimeout), reply));
+                : engine().requests()
+                        .withoutResult(reply -> engine().departure().leave(deadline(), reply));
     }
 
     /**
@@ -430,7 +447,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         if (hosted) {
             return refuseChange();
         }
-        return id == engine.node().id() ? leave() : requests.sendVoid(new RemoveTask(id));
+        return id == id() ? leave() : send(new RemoveTask(id));
     }
 
     /**
@@ -442,11 +459,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if there is nothing to change
      */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
-        return hosted ? refuseChange() : requests.sendVoid(changes.task());
+        return hosted ? refuseChange() : send(changes.task());
     }
 
     private CompletableFuture<@Nullable Void> refuseChange() {
-        return requests.withoutResult(reply -> reply.failed(Replies.refused(ReplicaCalls.MEMBERS_FOLLOW_HOSTS)));
+        return engineOrRoot()
+                .requests()
+                .withoutResult(reply -> reply.failed(Replies.refused(ReplicaCalls.MEMBERS_FOLLOW_HOSTS)));
     }
 
     /**
@@ -457,7 +476,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * share the future, so cancelling or completing it has no effect.
      */
     public CompletableFuture<StopReason> stopped() {
-        return engine.stopped();
+        return pending == null ? engine().stopped() : pending.stopped();
     }
 
     /**
@@ -470,10 +489,58 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @Override
     public void close() {
-        engine.close();
+        if (running() != null) {
+            engine().close();
+        }
+    }
+
+    /** Null while the replica is {@linkplain RaftHost#pendingReplica pending}. Once there is one, it stays the same. */
+    private @Nullable GroupEngine<C, R, S> running() {
+        return pending == null ? own : pending.engine();
     }
 
     GroupEngine<C, R, S> engine() {
+        GroupEngine<C, R, S> engine = running();
+        if (engine == null) {
+            throw Objects.requireNonNull(pending).notRunning();
+        }
         return engine;
+    }
+
+    private GroupEngine<?, ?, ?> engineOrRoot() {
+        GroupEngine<C, R, S> engine = running();
+        return engine == null ? Objects.requireNonNull(pending).root() : engine;
+    }
+
+    private Duration timeout() {
+        return engineOrRoot().settings().requestTimeout;
+    }
+
+    private long deadline() {
+        return engineOrRoot().requests().deadline(timeout());
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> notRunning() {
+        return CompletableFuture.<T>failedFuture(Objects.requireNonNull(pending).notRunning());
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> request(
+            Function<GroupEngine<C, R, S>, CompletableFuture<T>> start) {
+        GroupEngine<C, R, S> engine = running();
+        return engine == null ? this.<T>notRunning() : start.apply(engine);
+    }
+
+    private CompletableFuture<@Nullable Void> send(LeaderTask<Done> task) {
+        return this.<@Nullable Void>request(engine -> engine.requests().sendVoid(task));
+    }
+
+    /** Makes a request for which {@code apply} may wait. */
+    private <T extends @Nullable Object> CompletableFuture<T> inspect(
+            BiConsumer<GroupEngine<C, R, S>, Reply<T>> start) {
+        return this.<T>request(engine -> {
+            Promise<T> promise = engine.callbacks().newUnguardedPromise();
+            start.accept(engine, engine.requests().newRequest(promise, 0));
+            return promise;
+        });
     }
 }

@@ -6,6 +6,7 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.host.Declarations;
 import dev.coracle.internal.host.RunningHost;
 import dev.coracle.internal.hosted.LocalClient;
+import dev.coracle.internal.hosted.PendingReplica;
 import dev.coracle.internal.hosted.ReplicaSlot;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.RemoveTask;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,6 +115,21 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * A stand-in for this host's replica of a group that is not created until more hosts have its type; otherwise empty. It lets
+     * an application finish its start during a rolling upgrade. Its requests fail as {@code NO_LEADER} until the replica runs, and
+     * from then on it is that replica.
+     *
+     * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
+     */
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> pendingReplica(
+            String name, GroupType<C, R, S> type) {
+        ReplicaSlot slot = slot(name, type);
+        return host.awaitsOtherHosts(slot)
+                ? Optional.of(new Raft<>(new PendingReplica<C, R, S>(slot, host.root())))
+                : Optional.empty();
+    }
+
+    /**
      * The service of this host's replica of a group; empty unless the replica runs and its type is {@linkplain GroupType#ofService
      * a service's}.
      *
@@ -154,7 +171,7 @@ public final class RaftHost implements AutoCloseable {
         return requests().withoutResult(reply -> host.awaitLeaders(deadlineNanos, reply));
     }
 
-    /** What this host knows about itself and all groups. Waits for a turn of the groups that it leads. */
+    /** What this host knows about itself and all groups. Waits for a turn of each replica. */
     public HostStatus status() {
         return statusAsync().join();
     }
@@ -170,7 +187,12 @@ public final class RaftHost implements AutoCloseable {
                 .map(slot -> host.status(List.of(slot), groups -> groups.get(0)).join());
     }
 
-    /** The status of this host as a member of the cluster of hosts: readiness, warnings, disk and heap. */
+    /**
+     * The status of this host as a member of the cluster of hosts, with the warnings of its replicas. After a start, it is
+     * {@linkplain RaftStatus#isReady ready} only when each replica has caught up and votes. The host does not wait for a replica
+     * that has stopped, nor for one that has hung or known no leader for six request timeouts without progress. From then on, no
+     * single group makes it unready.
+     */
     public CompletableFuture<RaftStatus> memberStatus() {
         return root.statusAsync();
     }
@@ -178,6 +200,14 @@ public final class RaftHost implements AutoCloseable {
     /** What each host reports as a member of the cluster of hosts, as {@link Raft#reports}. */
     public CompletableFuture<List<MemberReport>> reports() {
         return root.reports();
+    }
+
+    /**
+     * Asks all hosts, and tells whether every group keeps a majority that can commit without one of them. May take twice the
+     * {@link RaftHostBuilder#requestTimeout}.
+     */
+    public CompletableFuture<StopCheck> canStop(long hostId) {
+        return host.canStop(hostId);
     }
 
     /** The names of the declared and the recorded groups, each with the name of its type. Does not wait. */
@@ -222,8 +252,21 @@ public final class RaftHost implements AutoCloseable {
      * @throws RaftException if the hosts or a group have no leader, or a replica does not run here
      */
     public void backup(OutputStream out) throws IOException, StorageException {
-        CatalogueState catalogue = Raft.await(root.read(machine -> ((Catalogue) machine).state()));
-        HostBackup.of(catalogue).write(this::backupGroup, out);
+        HostBackup.of(readCatalogue()).write(this::backupGroup, out);
+    }
+
+    /**
+     * Writes a backup of some groups in the same format, for example of all but one that has stopped. A restore needs all shards
+     * of a set, but can take them from several backups.
+     *
+     * @throws IllegalArgumentException if there is no group of such a name
+     */
+    public void backup(Collection<String> groups, OutputStream out) throws IOException, StorageException {
+        HostBackup.of(readCatalogue(), groups).write(this::backupGroup, out);
+    }
+
+    private CatalogueState readCatalogue() {
+        return Raft.await(root.read(machine -> ((Catalogue) machine).state()));
     }
 
     private void backupGroup(String name, OutputStream out) throws IOException, StorageException {
@@ -234,7 +277,8 @@ public final class RaftHost implements AutoCloseable {
                     RaftException.Kind.STOPPED,
                     RaftException.Certainty.NOT_DONE,
                     null,
-                    "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient",
+                    "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient. "
+                            + HostBackup.LEAVE_OUT,
                     null);
         }
         new Raft<>(engine, true).backup(out);

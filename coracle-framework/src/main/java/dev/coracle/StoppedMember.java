@@ -238,7 +238,8 @@ public final class StoppedMember implements AutoCloseable {
             fault = "is of a cluster that speaks " + ClusterFile.dialectText(file.dialect())
                     + ", whose members carry no id of their cluster: old ones could not be kept out";
         } else if (file.kind().equals(Kinds.HOST)) {
-            fault = "is a RaftHost with many groups: write a backup with StoppedHost, and restore that";
+            fault =
+                    "is a RaftHost with many groups: write a backup with `cluster backup --from DIR` or StoppedHost, and restore that";
         } else if (file.state() == ClusterFile.State.LEFT) {
             fault = "left its cluster or was removed from it, and has nothing that came later. Take another survivor";
         } else if (!directory.holdsLog()) {

@@ -226,11 +226,6 @@ class FoundersTest {
                     .write(World.real().disk(), Files.createDirectory(cluster.directory(directory)));
         }
 
-        // A start may be refused before a handshake has told it of the removal.
-        while (fileIn(directory).state() != ClusterFile.State.LEFT) {
-            var unused = catchThrowable(
-                    () -> start(directory, 2, builder -> {}).get().stopped().get());
-        }
         assertThat(start(directory, 2, builder -> {}).get().id()).isGreaterThan(removed.id());
     }
 

@@ -12,6 +12,7 @@ import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.ReplicaReport;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,10 @@ class HostRepliesTest {
             "00000000000000020000000100000000000000020100000003683a3100000001000000500000000161000000017400000000"
                     + "0000004d02000000000000000300000000000000040000000000000006000000000000000500000002000000000000000200"
                     + "00000000000003ffffffff0000000178";
+    private static final String STATUS_WITH_WARNINGS = STATUS.replaceFirst("00000050", "00000086")
+            + "0000000100000001770000000175000000010000000000000002000000010000000000000003"
+            + "00000000000000060000000000000007";
+
     private static final String RELAYED = "02000000010000000301";
 
     @Test
@@ -59,8 +64,31 @@ class HostRepliesTest {
                 List.of(Member.voter(2, "h:1")),
                 List.of(new GroupStatus(
                         "a", "t", 77, GroupStatus.State.STOPPED, 3, 4, 6, 5, List.of(2L, 3L), -1, Optional.of("x"))));
-        assertThat(HEX.formatHex(HostStatusCall.encode(status))).isEqualTo(STATUS);
-        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS + "ff"))).isEqualTo(status);
+        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS + "ff")).status()).isEqualTo(status);
+    }
+
+    /** What is new stands behind each group, where older clients do not read. */
+    @Test
+    void aStatusWithWarnings() throws MalformedException {
+        GroupStatus group = new GroupStatus(
+                "a",
+                "t",
+                77,
+                GroupStatus.State.STOPPED,
+                3,
+                4,
+                6,
+                5,
+                List.of(2L, 3L),
+                -1,
+                Optional.of("x"),
+                List.of("w"),
+                "u");
+        HostStatusCall.Content content = new HostStatusCall.Content(
+                2, List.of(Member.voter(2, "h:1")), List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)));
+        assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_WARNINGS);
+        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "ff")))
+                .isEqualTo(content);
     }
 
     @Test
@@ -79,6 +107,7 @@ class HostRepliesTest {
         mutate(REQUEST, bytes -> GroupLocations.readRequest(new ByteReader(bytes)));
         mutate(LOCATIONS, GroupLocations::decode);
         mutate(STATUS, HostStatusCall::decode);
+        mutate(STATUS_WITH_WARNINGS, HostStatusCall::decode);
     }
 
     private static void mutate(String sound, Calls.Decoder<?> decoder) {

@@ -94,10 +94,16 @@ class WaitsInApplyTest {
 
     /** Those that do not need it. */
     private final Map<String, Request> allowed = Map.of(
-            "Raft.statusAsync/0", () -> raft.statusAsync(),
-            "Raft.reports/0", () -> raft.reports(),
-            "Raft.stepDown/1", () -> raft.stepDown(raft.term() + 1).handle((done, refusal) -> true),
-            "Raft.stopped/0", () -> raft.stopped().completeOnTimeout(null, 1, MILLISECONDS));
+            "Raft.statusAsync/0",
+            () -> raft.statusAsync(),
+            "Raft.reports/0",
+            () -> raft.reports(),
+            "Raft.canStop/1",
+            () -> raft.canStop(raft.id()),
+            "Raft.stepDown/1",
+            () -> raft.stepDown(raft.term() + 1).handle((done, refusal) -> true),
+            "Raft.stopped/0",
+            () -> raft.stopped().completeOnTimeout(null, 1, MILLISECONDS));
 
     @BeforeEach
     void startMember() throws Exception {
@@ -178,6 +184,7 @@ class WaitsInApplyTest {
                     entry("RaftClient.openSession/0", () -> client.openSession().thenCompose(ClientSession::close)),
                     entry("ClusterClient.members/0", own::members),
                     entry("ClusterClient.status/0", own::status),
+                    entry("ClusterClient.canStop/1", () -> own.canStop(raft.id())),
                     entry("ClusterClient.verify/1", () -> operator.verify(PATIENCE)),
                     entry(
                             "ClusterClient.change/1",

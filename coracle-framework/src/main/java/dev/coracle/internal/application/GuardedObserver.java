@@ -11,8 +11,21 @@ public final class GuardedObserver implements StorageObserver {
     /** Only the first failure is logged, since an observer is called for every sync. */
     private final AtomicBoolean logged = new AtomicBoolean();
 
+    /** Whether the peers are whole hosts. */
+    private final boolean ofRootGroup;
+
     public GuardedObserver(StorageObserver target) {
+        this(target, false);
+    }
+
+    private GuardedObserver(StorageObserver target, boolean ofRootGroup) {
         this.target = target;
+        this.ofRootGroup = ofRootGroup;
+    }
+
+    /** The same for a host's root group. */
+    public GuardedObserver forRootGroup() {
+        return new GuardedObserver(target, true);
     }
 
     @Override
@@ -98,6 +111,14 @@ public final class GuardedObserver implements StorageObserver {
     @Override
     public void onPeerSilent(long peer, boolean silent) {
         report(observer -> observer.onPeerSilent(peer, silent));
+        if (ofRootGroup) {
+            onHostSilent(peer, silent);
+        }
+    }
+
+    @Override
+    public void onHostSilent(long host, boolean silent) {
+        report(observer -> observer.onHostSilent(host, silent));
     }
 
     private void report(Consumer<StorageObserver> event) {

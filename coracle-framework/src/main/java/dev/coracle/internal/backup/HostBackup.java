@@ -32,6 +32,10 @@ public record HostBackup(List<Declaration> declarations, List<String> groups) {
     /** "CoraHost" */
     static final long MAGIC = 0x43_6f_72_61_48_6f_73_74L;
 
+    /** The advice when one group has no backup. */
+    public static final String LEAVE_OUT =
+            "To back up the other groups, name them in the call, or use cluster backup --without";
+
     private static final int VERSION = 1;
 
     /** Writes the {@link Backup} of one group. */
@@ -44,8 +48,18 @@ public record HostBackup(List<Declaration> declarations, List<String> groups) {
         return of(catalogue, catalogue.groups().keySet());
     }
 
-    /** The header for some groups, which must be in the catalogue. */
+    /**
+     * The header for some groups.
+     *
+     * @throws IllegalArgumentException if one is not in the catalogue
+     */
     public static HostBackup of(CatalogueState catalogue, Collection<String> wanted) {
+        for (String name : wanted) {
+            if (catalogue.group(name) == null) {
+                throw new IllegalArgumentException("groups: there is no group \"" + name
+                        + "\"; the name of a shard ends with its number, as in carts/0");
+            }
+        }
         List<GroupRow> rows = catalogue.groups().values().stream()
                 .filter(row -> wanted.contains(row.name()))
                 .sorted(Comparator.comparingLong(GroupRow::id))

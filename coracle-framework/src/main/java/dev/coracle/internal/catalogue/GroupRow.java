@@ -1,5 +1,6 @@
 package dev.coracle.internal.catalogue;
 
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -69,6 +70,15 @@ public record GroupRow(
             turn /= left;
         }
         return List.copyOf(order);
+    }
+
+    /** Replaces the ids of this group's members in a text by those of their hosts, which are what operators know. */
+    public String namingHosts(String text) {
+        String named = text;
+        for (ReplicaRow replica : replicas) {
+            named = named.replace(Ids.nameOf(replica.memberId()), Ids.nameOf(replica.host()));
+        }
+        return named;
     }
 
     GroupRow withReplicas(int newAdditions, List<ReplicaRow> newReplicas) {

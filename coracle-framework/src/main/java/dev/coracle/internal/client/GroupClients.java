@@ -4,7 +4,9 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.World;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.Promise;
@@ -120,6 +122,14 @@ public final class GroupClients {
         return group(name, type, "", 0);
     }
 
+    /** The way to a group for an operator, who sends no commands and has no type. */
+    PendingRequests forOperator(GroupRow row) {
+        ExpectedGroup any = new ExpectedGroup(row.name(), row.traits().type(), Kinds.NONE, "", 0);
+        synchronized (groups) {
+            return groups.computeIfAbsent(any, absent -> newGroup(any, 0)).requests;
+        }
+    }
+
     /** The way to a shard, which refuses requests unless its set has the given size. Asks nobody. */
     public Group shard(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
         return group(name, type, set, shards);
@@ -162,6 +172,10 @@ public final class GroupClients {
                 timeout);
         return new Group(
                 route, requests, VersionGate.ofClient(route, root.route().cluster()::id));
+    }
+
+    long nanoTime() {
+        return root.route().nanoTime();
     }
 
     /** Fails all requests, after the root's route has been closed. */

@@ -14,7 +14,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Fetches one backup of hosted groups. Blocks the calling thread. */
 public final class HostBackups {
@@ -28,12 +30,14 @@ public final class HostBackups {
     public HostBackups(OperatorCalls calls) throws IOException {
         Duration timeout = calls.timeout();
         this.calls = calls;
-        MembersReply found = BackupReceiver.await(calls.run(timeout, calls::find));
+        MembersReply found = await("finding a host", calls.run(timeout, calls::find));
         byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
-        catalogue = BackupReceiver.await(calls.run(
-                timeout,
-                () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
-                        .thenApply(Calls.decoding(found.address(), CatalogueState::decode))));
+        catalogue = await(
+                "reading the list of groups",
+                calls.run(
+                        timeout,
+                        () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
+                                .thenApply(Calls.decoding(found.address(), CatalogueState::decode))));
         hosts.add(found.address());
         found.list().members().stream()
                 .map(Member::address)
@@ -41,9 +45,24 @@ public final class HostBackups {
                 .forEach(hosts::add);
     }
 
-    public void writeAll(OutputStream out) throws IOException {
+    private <T> T await(String step, CompletableFuture<T> answer) throws IOException {
         try {
-            HostBackup.of(catalogue).write(this::writeGroup, out);
+            return BackupReceiver.await(answer);
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage() + " (" + step + ", for which "
+                            + calls.timeout().toMillis() + " ms are allowed)",
+                    e);
+        }
+    }
+
+    public void writeAll(OutputStream out) throws IOException {
+        write(catalogue.groups().keySet(), out);
+    }
+
+    public void write(Collection<String> groups, OutputStream out) throws IOException {
+        try {
+            HostBackup.of(catalogue, groups).write(this::writeGroup, out);
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -72,10 +91,13 @@ public final class HostBackups {
                     return;
                 }
             } catch (IOException e) {
-                throw new IOException("the backup of group \"" + group + "\" failed: " + e.getMessage(), e);
+                throw new IOException(
+                        "the backup of group \"" + group + "\" failed: " + e.getMessage() + ". " + HostBackup.LEAVE_OUT,
+                        e);
             }
             reasons.add(address + ": its replica does not run");
         }
-        throw new IOException("no host can back up the group \"" + group + "\": " + String.join("; ", reasons));
+        throw new IOException("no host can back up the group \"" + group + "\": " + String.join("; ", reasons) + ". "
+                + HostBackup.LEAVE_OUT);
     }
 }

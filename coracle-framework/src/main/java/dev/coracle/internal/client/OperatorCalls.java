@@ -5,9 +5,11 @@ import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftException;
+import dev.coracle.StopCheck;
 import dev.coracle.Verification;
 import dev.coracle.World;
 import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
@@ -24,6 +26,7 @@ import dev.coracle.internal.rpc.HangingPins;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.status.StopSurvey;
 import dev.coracle.internal.verify.Verifier;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallException;
@@ -93,6 +96,20 @@ public final class OperatorCalls {
         return run(timeout, () -> find().thenCompose(this::reports));
     }
 
+    /** Asks all members, and on hosts all their groups. */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        return run(
+                timeout,
+                () -> find().thenCompose(found -> reports(found)
+                        .thenCompose(reports -> found.list().kind().equals(Kinds.HOST)
+                                ? StopSurvey.ofHost(
+                                        id,
+                                        reports,
+                                        host -> HostStatusCall.ask(
+                                                caller, found.clusterId(), host.address(), timeout.dividedBy(3)))
+                                : CompletableFuture.completedFuture(StopSurvey.ofMember(id, reports)))));
+    }
+
     /** Asks one member for its status, which members of all versions tell only to administrators. */
     public CompletableFuture<Boolean> checkAdministrator() {
         return run(
@@ -137,6 +154,7 @@ public final class OperatorCalls {
     private CompletableFuture<HostStatus> askHost(long clusterId, String address) {
         return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
                 .thenApply(Calls.decoding(address, HostStatusCall::decode))
+                .thenApply(HostStatusCall.Content::status)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
 
@@ -153,7 +171,7 @@ public final class OperatorCalls {
                 }));
     }
 
-    private static IOException asIoException(Throwable error) {
+    static IOException asIoException(Throwable error) {
         return Calls.cause(error) instanceof IOException io
                 ? io
                 : new IOException(Calls.text(error), Calls.cause(error));
@@ -191,6 +209,11 @@ public final class OperatorCalls {
                                         ? coverCommitted(found, address, taken)
                                         : CompletableFuture.completedFuture(taken)))
                         .thenApply(SnapshotReply::index));
+    }
+
+    /** Lets a hosted replica take a snapshot, and gives its index. */
+    CompletableFuture<Long> snapshotOfReplica(long clusterId, String address) {
+        return takeSnapshot(clusterId, address).thenApply(SnapshotReply::index);
     }
 
     private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, String address) {

@@ -15,6 +15,7 @@ import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.ClusterSearch;
 import dev.coracle.internal.identity.FounderCheck;
+import dev.coracle.internal.identity.RemovalCheck;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.Ticket;
 import dev.coracle.internal.raftify.RaftifyTicket;
@@ -86,6 +87,9 @@ final class DirectorySetup {
     /** Returns the directory's cluster file, which is first created if the member is new. */
     ClusterFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterFile found = directory.file();
+        if (found != null && wasRemoved(found)) {
+            found = directory.change(file -> file.withState(ClusterFile.State.LEFT));
+        }
         if (found != null && found.state() == ClusterFile.State.LEFT) {
             if (!(settings.mode instanceof Settings.Mode.Join || settings.mode instanceof Settings.Mode.Founders)) {
                 throw new StartException(
@@ -133,6 +137,25 @@ final class DirectorySetup {
         directory.setClusterFile(file);
         directory.setPromisedIncarnation(0);
         return file;
+    }
+
+    /** With founders, a pod's settings cannot tell its first start from a return, so it has to ask. */
+    private boolean wasRemoved(ClusterFile found) throws StartException {
+        if (!(settings.mode instanceof Settings.Mode.Founders) || found.state() == ClusterFile.State.LEFT) {
+            return false;
+        }
+        requireNoContradiction(found);
+        List<String> others = settings.seedAddresses().stream()
+                .filter(address -> !address.equals(settings.ownAddress()))
+                .toList();
+        try (Caller caller = newCaller()) {
+            CompletableFuture<Boolean> removed = RemovalCheck.ask(caller, others, found);
+            Waits.duringStart(world.threads(), removed, stopped);
+            if (removed.join()) {
+                LOG.info("{} was removed from its cluster, and joins it again with a new id", Ids.nameOf(found.id()));
+            }
+            return removed.join();
+        }
     }
 
     private void requireNoContradiction(ClusterFile found) throws StartException {

@@ -14,6 +14,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.hosted.GroupReports;
 import dev.coracle.internal.hosted.HostFiles;
+import dev.coracle.internal.hosted.HostHealth;
 import dev.coracle.internal.hosted.ReplicaFactory;
 import dev.coracle.internal.hosted.ReplicaSet;
 import dev.coracle.internal.local.Endpoint;
@@ -27,6 +28,7 @@ import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
@@ -35,7 +37,6 @@ import dev.coracle.wal.WalOptions;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.SharedLogOptions;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -73,6 +74,8 @@ final class GroupHosting implements Hosting {
             Endpoint network,
             Placement placement,
             ReplicaSet replicas,
+            GroupReports reports,
+            HostHealth health,
             BackupSender backups,
             boolean joins) {}
 
@@ -148,6 +151,16 @@ final class GroupHosting implements Hosting {
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
         ReplicaSet replicas = new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor);
+        GroupReports reports = new GroupReports(resources.timer, world.clock());
+        HostHealth health = new HostHealth(
+                root.node().id(),
+                catalogue::state,
+                root.context().storage()::awaitsVote,
+                placement,
+                replicas,
+                reports,
+                resources.timing,
+                settings.startTimeoutNanos());
         ClusterFile file = directory.member();
         parts = new Parts(
                 root,
@@ -155,6 +168,8 @@ final class GroupHosting implements Hosting {
                 network,
                 placement,
                 replicas,
+                reports,
+                health,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
     }
@@ -168,6 +183,7 @@ final class GroupHosting implements Hosting {
                 host.root().node(),
                 host.root().view(),
                 host.replicas(),
+                host.reports(),
                 host.placement(),
                 world.clock());
         return new GroupBackups(others, host.root().node(), catalogue, host.replicas(), host.backups(), world.clock());
@@ -181,6 +197,7 @@ final class GroupHosting implements Hosting {
     @Override
     public void onNodeStarted() {
         parts().placement().start(this::follow);
+        parts().health().watchStart(parts().root().status(), parts().resources().worker);
     }
 
     /** No replica and no client acts on a state that contradicts a declaration: keys would reach the wrong shards. */
@@ -201,8 +218,8 @@ final class GroupHosting implements Hosting {
     }
 
     @Override
-    public List<String> warnings() {
-        return GroupReports.warnings(parts().replicas().slots());
+    public HostedGroups groups() {
+        return parts().health();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.coracle.internal.host;
 
-import dev.coracle.HostStatus;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -9,6 +9,7 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosted.GroupReports;
+import dev.coracle.internal.hosted.ReplicaSample;
 import dev.coracle.internal.hosted.ReplicaSet;
 import dev.coracle.internal.hosted.ReplicaSlot;
 import dev.coracle.internal.local.MemberView;
@@ -18,6 +19,7 @@ import dev.coracle.internal.placement.Placement;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -43,6 +45,7 @@ final class HostCalls implements CallHandler {
     private final NodeSlot root;
     private final MemberView hosts;
     private final ReplicaSet replicas;
+    private final GroupReports reports;
     private final Placement placement;
     private final Clock clock;
 
@@ -53,6 +56,7 @@ final class HostCalls implements CallHandler {
             NodeSlot root,
             MemberView hosts,
             ReplicaSet replicas,
+            GroupReports reports,
             Placement placement,
             Clock clock) {
         this.next = next;
@@ -60,6 +64,7 @@ final class HostCalls implements CallHandler {
         this.root = root;
         this.hosts = hosts;
         this.replicas = replicas;
+        this.reports = reports;
         this.placement = placement;
         this.clock = clock;
     }
@@ -85,6 +90,7 @@ final class HostCalls implements CallHandler {
                 case CallKind.LOCATE -> locate(GroupLocations.readRequest(new ByteReader(request)), responder);
                 case CallKind.HOST_STATUS -> status(responder);
                 case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request).int64("leftNanos"), responder);
+                case CallKind.RESTART_REPLICA -> restart(new ByteReader(request).text("group"), responder);
                 default -> next.handle(from, kind, request, responder);
             }
         } catch (MalformedException e) {
@@ -136,9 +142,24 @@ final class HostCalls implements CallHandler {
     }
 
     private void status(Responder responder) {
-        var unused = GroupReports.ofAll(replicas.slots(), clock.nanoTime() + STATUS_NANOS)
-                .thenAccept(groups ->
-                        responder.answer(HostStatusCall.encode(new HostStatus(root.id(), hosts.members(), groups))));
+        var unused = reports.ask(replicas.slots(), clock.nanoTime() + STATUS_NANOS)
+                .thenAccept(samples -> {
+                    List<ReplicaReport> all =
+                            samples.stream().map(ReplicaSample::report).toList();
+                    responder.answer(
+                            HostStatusCall.encode(new HostStatusCall.Content(root.id(), hosts.members(), all)));
+                });
+    }
+
+    private void restart(String group, Responder responder) {
+        ReplicaSlot slot = replicas.slot(group);
+        if (slot == null) {
+            responder.refuse(Ids.nameOf(root.id()) + " knows no group of that name");
+        } else {
+            var unused = slot.restart()
+                    .thenAccept(
+                            problem -> problem.ifPresentOrElse(responder::refuse, () -> responder.answer(new byte[0])));
+        }
     }
 
     private void balanceLeaders(long leftNanos, Responder responder) throws MalformedException {

@@ -54,6 +54,7 @@ import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificate;
 import dev.coracle.internal.version.CheckpointSwitch;
@@ -484,8 +485,8 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
         }
 
         @Override
-        public List<String> hostingWarnings() {
-            return hosting.warnings();
+        public HostedGroups hostedGroups() {
+            return hosting.groups();
         }
 
         @Override

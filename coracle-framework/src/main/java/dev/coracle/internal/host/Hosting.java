@@ -10,9 +10,9 @@ import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.membership.NativeLeaderRules;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What a process runs beside its root group. The defaults are those of a single member, which runs nothing else. */
@@ -45,9 +45,9 @@ interface Hosting {
     /** Called on the root group's applier with each membership, before any other component gets it. */
     default void onMembership(Membership current) {}
 
-    /** What is wrong with the other groups. Called on the root group's loop. */
-    default List<String> warnings() {
-        return List.of();
+    /** The state of the other groups. Not called before {@link #assemble}. */
+    default HostedGroups groups() {
+        return HostedGroups.NONE;
     }
 
     /** Stops the other groups and waits for them. Called after the root group's node has ended, while the port is open. */

@@ -1,8 +1,11 @@
 package dev.coracle.internal.host;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.Member;
 import dev.coracle.StartException;
+import dev.coracle.StopCheck;
 import dev.coracle.World;
+import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -10,6 +13,7 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.hosted.GroupReports;
+import dev.coracle.internal.hosted.ReplicaSample;
 import dev.coracle.internal.hosted.ReplicaSet;
 import dev.coracle.internal.hosted.ReplicaSlot;
 import dev.coracle.internal.member.GroupEngine;
@@ -19,6 +23,8 @@ import dev.coracle.internal.placement.Placement;
 import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.StopSurvey;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -40,6 +46,7 @@ public final class RunningHost {
     private final MemberResources resources;
     private final Placement placement;
     private final ReplicaSet replicas;
+    private final GroupReports reports;
     private final World.Threads threads;
 
     private RunningHost(GroupHosting.Parts parts, World.Threads threads) {
@@ -47,6 +54,7 @@ public final class RunningHost {
         resources = parts.resources();
         placement = parts.placement();
         replicas = parts.replicas();
+        reports = parts.reports();
         this.threads = threads;
     }
 
@@ -72,6 +80,9 @@ public final class RunningHost {
         settings.budgets = budgets.forGroup(HostStorage.ROOT);
         Settings<CatalogueCommand, String, Catalogue> ofRoot = settings.copy();
         ofRoot.skippedEntries = List.of();
+        if (ofRoot.storageObserver instanceof GuardedObserver observer) {
+            ofRoot.storageObserver = observer.forRootGroup();
+        }
         GroupHosting hosting = new GroupHosting(settings, world, declared, settings.machine, budgets, onReplicaStarted);
         RunningHost host = null;
         boolean started = false;
@@ -110,7 +121,7 @@ public final class RunningHost {
         CompletableFuture<Done> late = after(timeoutNanos);
         boolean joins = hosting.parts().joins();
         if (joins || root.view().members().size() == 1) {
-            await(CompletableFuture.anyOf(declared, late));
+            await(CompletableFuture.anyOf(declared, placement.declarationBlocked(), late));
         }
         String result = declared.exceptionally(stopped -> Catalogue.ACCEPTED).getNow(Catalogue.ACCEPTED);
         if (!result.equals(Catalogue.ACCEPTED)) {
@@ -119,6 +130,8 @@ public final class RunningHost {
         await(CompletableFuture.anyOf(replicas.restored(), late));
         if (joins) {
             await(CompletableFuture.anyOf(replicas.promoted(), late));
+            await(CompletableFuture.anyOf(
+                    placement.replacedHostRemoved(), after(resources.timing.requestNanos()), late));
         }
     }
 
@@ -184,9 +197,37 @@ public final class RunningHost {
     /** The status of some groups. Never fails, and works after the stop too. */
     public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
         Promise<T> promise = root.callbacks().newUnguardedPromise();
-        var unused = GroupReports.ofAll(slots, resources.timing.requestDeadlineNanos())
-                .thenAccept(groups -> promise.answer(summary.apply(groups)));
+        var unused = reports.ask(slots, resources.timing.requestDeadlineNanos())
+                .thenAccept(samples -> promise.answer(summary.apply(
+                        samples.stream().map(ReplicaSample::status).toList())));
         return promise;
+    }
+
+    /** Asks all hosts, and decides whether one of them may stop. */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        Promise<StopCheck> promise = root.callbacks().newUnguardedPromise();
+        Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
+        root.reports().collect(resources.timing.requestDeadlineNanos(), Replies.onDone(reply, hosts -> {
+            var unused = StopSurvey.ofHost(id, hosts, this::groupsOf).thenAccept(reply::done);
+        }));
+        return promise;
+    }
+
+    private CompletableFuture<HostStatusCall.Content> groupsOf(Member host) {
+        if (host.id() != root.node().id()) {
+            return HostStatusCall.ask(
+                    root.context().caller(), 0, host.address(), root.requests().timeout());
+        }
+        return reports.ask(replicas.slots(), resources.timing.requestDeadlineNanos())
+                .thenApply(samples -> new HostStatusCall.Content(
+                        host.id(),
+                        root.view().members(),
+                        samples.stream().map(ReplicaSample::report).toList()));
+    }
+
+    /** Whether a declared group is not created until more hosts have its type. */
+    public boolean awaitsOtherHosts(ReplicaSlot slot) {
+        return slot.row() == null && placement.othersLack(slot.type());
     }
 
     /** Gives the number of leaders that have moved. */

@@ -1,62 +1,113 @@
 package dev.coracle.internal.hosted;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.RaftStatus;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.internal.status.Symptoms;
+import dev.coracle.node.Clock;
 import dev.coracle.node.NodeView;
-import dev.coracle.node.RaftNode;
 import dev.coracle.node.Vitals;
 import dev.coracle.raft.RawNode;
-import dev.coracle.raft.RoleName;
+import dev.coracle.wal.shared.HostStorage;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Tells what a host knows about its groups. */
+/** Asks a host's replicas for their status. Thread-safe. */
 public final class GroupReports {
     private static final int UNKNOWN = Vitals.UNKNOWN.toleratedFailures();
 
-    private GroupReports() {}
+    /** Begins the warning about a replica whose loop is stuck, or whose queue is full. */
+    static final String NO_ANSWER = "it does not tell its status: ";
 
-    /** Completes with the status of several groups by the deadline, and never fails. */
-    public static CompletableFuture<List<GroupStatus>> ofAll(List<ReplicaSlot> slots, long deadlineNanos) {
-        List<CompletableFuture<GroupStatus>> reports =
-                slots.stream().map(slot -> of(slot, deadlineNanos)).toList();
-        return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
+    private final RequestTimer timer;
+    private final Clock clock;
+
+    public GroupReports(RequestTimer timer, Clock clock) {
+        this.timer = timer;
+        this.clock = clock;
     }
 
-    /** Completes with a group's status by the deadline, and never fails. Only a leader's node is asked. */
-    public static CompletableFuture<GroupStatus> of(ReplicaSlot slot, long deadlineNanos) {
+    /** Completes with a sample of each slot by the deadline, and never fails. */
+    public CompletableFuture<List<ReplicaSample>> ask(List<ReplicaSlot> slots, long deadlineNanos) {
+        List<CompletableFuture<ReplicaSample>> samples =
+                slots.stream().map(slot -> ask(slot, deadlineNanos)).toList();
+        CompletableFuture<List<ReplicaSample>> all = CompletableFuture.allOf(
+                        samples.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> samples.stream().map(CompletableFuture::join).toList());
+        if (!all.isDone()) {
+            // A loop that hangs does not fail its requests. The timer must not keep the samples once they are complete.
+            AtomicReference<Runnable> giveUp = new AtomicReference<>(() -> {
+                for (int i = 0; i < slots.size(); i++) {
+                    samples.get(i).complete(unanswered(slots.get(i), "no answer in time"));
+                }
+            });
+            var unused = all.thenRun(() -> giveUp.set(() -> {}));
+            timer.schedule(
+                    () -> Objects.requireNonNull(giveUp.get()).run(), Math.max(0, deadlineNanos - clock.nanoTime()));
+        }
+        return all;
+    }
+
+    private static CompletableFuture<ReplicaSample> ask(ReplicaSlot slot, long deadlineNanos) {
         GroupEngine<?, ?, ?> engine = slot.running();
-        RaftNode node = engine == null ? null : engine.node().get();
-        if (node == null) {
+        if (engine == null || engine.node().get() == null) {
             return CompletableFuture.completedFuture(notRunning(slot));
         }
-        NodeView view = node.view();
-        if (view.role() != RoleName.LEADER) {
-            return CompletableFuture.completedFuture(running(slot, view, UNKNOWN));
-        }
-        CompletableFuture<GroupStatus> report = new CompletableFuture<>();
-        node.status(
-                deadlineNanos,
-                Replies.of(
-                        status -> report.complete(
-                                running(slot, view, status.vitals().toleratedFailures())),
-                        failure -> report.complete(
-                                slot.running() == null ? notRunning(slot) : running(slot, view, UNKNOWN))));
-        return report;
+        CompletableFuture<ReplicaSample> sample = new CompletableFuture<>();
+        engine.status()
+                .status(
+                        deadlineNanos,
+                        Replies.of(
+                                status -> sample.complete(answered(slot, engine, status)),
+                                failure -> sample.complete(unanswered(slot, failure.text()))));
+        return sample;
     }
 
-    private static GroupStatus running(ReplicaSlot slot, NodeView view, int toleratedFailures) {
-        List<Long> voters = view.configuration().voters().stream()
-                .map(ReplicaRow::hostOf)
-                .sorted()
-                .toList();
-        return new GroupStatus(
+    private static ReplicaSample answered(ReplicaSlot slot, GroupEngine<?, ?, ?> engine, RaftStatus replica) {
+        // The host's own status has these already.
+        List<String> warnings = new ArrayList<>(replica.warnings());
+        warnings.removeAll(engine.context().identityWarnings());
+        warnings.removeAll(engine.context().certificateWarnings());
+        warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
+        String unreadyReason = replica.activity().unreadyReason();
+        Vitals vitals = replica.activity().vitals();
+        GroupStatus status = new GroupStatus(
+                slot.name(),
+                slot.type(),
+                clusterId(slot),
+                GroupStatus.State.RUNNING,
+                Symptoms.hearsNoLeader(unreadyReason) ? RawNode.NONE : ReplicaRow.hostOf(replica.leader()),
+                replica.term(),
+                replica.commit(),
+                replica.applied(),
+                hostsOf(replica.configuration().voters()),
+                vitals.toleratedFailures(),
+                Optional.empty(),
+                warnings,
+                unreadyReason);
+        return new ReplicaSample(
+                report(slot, status, status.voters(), hostsOf(vitals.silentPeers())),
+                slot.isPlaced(),
+                replica.lastIndex() + replica.applied() + engine.replica().restoredBytes(),
+                engine.status().usage());
+    }
+
+    private static ReplicaSample unanswered(ReplicaSlot slot, String reason) {
+        NodeView view = slot.lastView();
+        if (view == null || slot.running() == null) {
+            return notRunning(slot);
+        }
+        GroupStatus status = new GroupStatus(
                 slot.name(),
                 slot.type(),
                 clusterId(slot),
@@ -65,14 +116,18 @@ public final class GroupReports {
                 view.term(),
                 view.commit(),
                 view.applied(),
-                voters,
-                toleratedFailures,
-                Optional.empty());
+                hostsOf(view.configuration().voters()),
+                UNKNOWN,
+                Optional.empty(),
+                List.of(NO_ANSWER + reason),
+                NO_ANSWER + reason);
+        return new ReplicaSample(
+                report(slot, status, status.voters(), List.of()), slot.isPlaced(), view.applied(), List.of());
     }
 
-    private static GroupStatus notRunning(ReplicaSlot slot) {
+    private static ReplicaSample notRunning(ReplicaSlot slot) {
         GroupStatus.State state = slot.whyStopped() == null ? GroupStatus.State.STARTING : GroupStatus.State.STOPPED;
-        return new GroupStatus(
+        GroupStatus status = new GroupStatus(
                 slot.name(),
                 slot.type(),
                 clusterId(slot),
@@ -84,25 +139,33 @@ public final class GroupReports {
                 List.of(),
                 UNKNOWN,
                 Optional.of(slot.whyNotRunning()));
+        NodeView last = slot.lastView();
+        List<Long> voters =
+                last == null ? List.of() : hostsOf(last.configuration().voters());
+        return new ReplicaSample(report(slot, status, voters, List.of()), slot.isPlaced(), 0, List.of());
+    }
+
+    private static ReplicaReport report(
+            ReplicaSlot slot, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
+        HostStorage.Extent log = slot.storedLog();
+        GroupRow row = slot.row();
+        long commit = Math.max(log.commit(), status.commit());
+        boolean hasData = row != null && commit > row.firstMembers().size();
+        return new ReplicaReport(
+                status,
+                voters,
+                silentHosts,
+                hasData ? commit : 0,
+                slot.mayBeDamaged() ? ReplicaReport.UNKNOWN : log.lastIndex());
+    }
+
+    private static List<Long> hostsOf(List<Long> members) {
+        return members.stream().map(ReplicaRow::hostOf).sorted().toList();
     }
 
     private static long clusterId(ReplicaSlot slot) {
         GroupRow row = slot.row();
         return row == null ? 0 : row.clusterId();
-    }
-
-    /** One sentence about all stopped replicas, or none. */
-    public static List<String> warnings(List<ReplicaSlot> slots) {
-        List<String> stopped = slots.stream()
-                .filter(slot -> slot.whyStopped() != null)
-                .map(ReplicaSlot::name)
-                .toList();
-        if (stopped.isEmpty()) {
-            return List.of();
-        }
-        return List.of("its replica of \"" + stopped.get(0) + "\" has stopped"
-                + (stopped.size() > 1 ? ", as have " + (stopped.size() - 1) + " more" : "")
-                + "; the status of the groups says why");
     }
 
     /** Why a group has no leader here; null if it has one, or if its replica has stopped. */

@@ -57,7 +57,7 @@ public final class HostFiles {
 
     /** Deletes the replicas that are not listed. Their keys are never used again. */
     void dropAllBut(Set<Long> listed) throws StorageException {
-        for (long key : storage.keys()) {
+        for (long key : storage.keysWithFiles()) {
             if (key != HostStorage.ROOT && !listed.contains(key)) {
                 drop(key);
             }
@@ -73,6 +73,15 @@ public final class HostFiles {
                     "{} cannot be deleted, and the next start tries again: {}",
                     storage.directoryOf(key),
                     e.getMessage());
+        }
+    }
+
+    /** How far a replica's log reaches; empty once the host has stopped. */
+    HostStorage.Extent extent(long key) {
+        try {
+            return storage.extent(key);
+        } catch (StorageException closed) {
+            return HostStorage.Extent.EMPTY;
         }
     }
 

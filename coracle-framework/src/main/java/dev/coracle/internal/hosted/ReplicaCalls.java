@@ -31,6 +31,7 @@ public final class ReplicaCalls implements CallHandler {
 
     private static boolean changesMembers(int kind) {
         return kind == CallKind.REMOVE
+                || kind == CallKind.REMOVE_LOST
                 || kind == CallKind.CHANGE_ROLES
                 || kind == CallKind.CHANGE_MEMBERS
                 || kind == CallKind.JOIN

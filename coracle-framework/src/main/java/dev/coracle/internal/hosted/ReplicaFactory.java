@@ -2,6 +2,7 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupIdentity;
@@ -37,6 +38,7 @@ import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.ByteBudget;
+import dev.coracle.raft.Check;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +56,7 @@ public final class ReplicaFactory {
     private final Settings<?, ?, ?> host;
     private final GroupContext root;
     private final VersionGate rootGate;
+    private final Lifecycle rootLifecycle;
     private final RequestTimer timer;
     private final Clock clock;
     private final Endpoint network;
@@ -90,6 +93,7 @@ public final class ReplicaFactory {
         this.onReplicaStarted = onReplicaStarted;
         root = rootGroup.context();
         rootGate = rootGroup.gate();
+        rootLifecycle = rootResources.lifecycle;
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
@@ -146,6 +150,7 @@ public final class ReplicaFactory {
         MemberResources resources =
                 new MemberResources(settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
         Lifecycle lifecycle = resources.lifecycle;
+        var unusedStop = lifecycle.stopped().thenAccept(this::stopHostIfOutdated);
         try {
             AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
             ReplicaContext context = newContext(
@@ -184,6 +189,13 @@ public final class ReplicaFactory {
         } catch (StartException | StorageException | RuntimeException | Error e) {
             lifecycle.fail(e);
             return new StartedReplica(lifecycle, storage, null, lifecycle.stopped(), lifecycle.stopped());
+        }
+    }
+
+    /** All replicas share the journal. If one has lost acknowledged entries, the others may have forgotten their votes. */
+    private void stopHostIfOutdated(StopReason reason) {
+        if (reason.cause() instanceof Check.LostEntriesException lost && !lost.isLeadersLoss()) {
+            rootLifecycle.fail(lost);
         }
     }
 

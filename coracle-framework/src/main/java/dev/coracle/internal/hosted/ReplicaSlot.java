@@ -8,11 +8,17 @@ import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.placement.TypeSurvey;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.wal.shared.HostStorage;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * so on a worker of its own, since it calls the application and reads files. Thread-safe.
  */
 public final class ReplicaSlot {
+    private static final long RESTART_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     private final String name;
     private final long host;
     private final ReplicaFactory factory;
@@ -43,6 +51,9 @@ public final class ReplicaSlot {
 
     /** Why there is no start, if one was due. */
     private volatile @Nullable String refusal;
+
+    /** Null unless somebody waits for the next start. Guarded by this. */
+    private @Nullable CompletableFuture<GroupEngine<?, ?, ?>> nextStart;
 
     /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
     private boolean closed;
@@ -108,7 +119,7 @@ public final class ReplicaSlot {
 
     private void start(GroupRow current, ReplicaRow wanted) {
         if (plan == null) {
-            refusal = "this host has no type \"" + current.traits().type()
+            refusal = TypeSurvey.MISSING_TYPE + " \"" + current.traits().type()
                     + "\". Declare the group, and start the host again; its files are kept";
             return;
         }
@@ -127,8 +138,35 @@ public final class ReplicaSlot {
         }
         synchronized (this) {
             if (!closed) {
-                started = factory.start(current, wanted, settings, threads);
+                StartedReplica replica = factory.start(current, wanted, settings, threads);
+                started = replica;
+                announceStart();
+                var unused = replica.lifecycle().stopped().thenAccept(this::restartIfTemporary);
             }
+        }
+    }
+
+    /** A supervisor would restart a single member that has failed in this way. Nobody does that for a replica. */
+    private void restartIfTemporary(StopReason reason) {
+        if (FailureAdvice.isTemporary(reason)) {
+            worker.schedule(() -> restart(new CompletableFuture<>()), RESTART_PAUSE_NANOS);
+        }
+    }
+
+    /** Completes with the replica that runs now, or else with the next that starts. */
+    public synchronized CompletableFuture<GroupEngine<?, ?, ?>> whenRunning() {
+        CompletableFuture<GroupEngine<?, ?, ?>> future =
+                Objects.requireNonNullElseGet(nextStart, CompletableFuture::new);
+        nextStart = future;
+        announceStart();
+        return future;
+    }
+
+    private void announceStart() {
+        GroupEngine<?, ?, ?> engine = running();
+        if (nextStart != null && engine != null) {
+            nextStart.complete(engine);
+            nextStart = null;
         }
     }
 
@@ -208,6 +246,38 @@ public final class ReplicaSlot {
         return last == null || last.lifecycle().hasStopped() ? null : last.engine();
     }
 
+    /** What the node of the last start has published last; null if none has run. */
+    @Nullable
+    NodeView lastView() {
+        StartedReplica last = started;
+        GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
+        RaftNode node = engine == null ? null : engine.node().get();
+        return node == null ? null : node.view();
+    }
+
+    /** Whether the replica has stopped for a reason that may lie in its files. */
+    boolean mayBeDamaged() {
+        StartedReplica last = started;
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        return reason != null && FailureAdvice.suspectsFiles(reason);
+    }
+
+    /** Whether the catalogue wants a replica here. */
+    boolean isPlaced() {
+        ReplicaRow replica = replicaRow();
+        return replica != null && !replica.leaving();
+    }
+
+    HostStorage.Extent storedLog() {
+        ReplicaRow replica = replicaRow();
+        return replica == null ? HostStorage.Extent.EMPTY : files.extent(replica.key());
+    }
+
+    private @Nullable ReplicaRow replicaRow() {
+        GroupRow current = row;
+        return current == null ? null : current.replicaOn(host);
+    }
+
     /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
     @Nullable
     String whyStopped() {
@@ -217,14 +287,15 @@ public final class ReplicaSlot {
     }
 
     /** Why there is no {@link #running} replica, as a sentence that names the group. */
-    String whyNotRunning() {
+    public String whyNotRunning() {
         String stopped = whyStopped();
         if (stopped != null) {
             return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
         }
         GroupRow current = row;
         if (current == null) {
-            return "the group \"" + name + "\" has not been created yet, which needs a majority of the hosts";
+            return "the group \"" + name
+                    + "\" has not been created yet, which needs a majority of the hosts with its type";
         }
         return current.replicaOn(host) == null
                 ? "this host has no replica of \"" + name + "\" until it is a voter"
@@ -243,8 +314,7 @@ public final class ReplicaSlot {
                 : Objects.requireNonNull(plan).type().name();
     }
 
-    @Nullable
-    GroupRow row() {
+    public @Nullable GroupRow row() {
         return row;
     }
 

@@ -161,8 +161,11 @@ public final class PeerAdmission implements Admission {
     public void tellPresence(CallHandler.Responder responder) {
         ClusterFile file = directory.member();
         if (file.dialect() == Dialect.NATIVE) {
-            responder.answer(
-                    Presence.InCluster.of(file, settings.seedAddresses()).encode());
+            responder.answer(Presence.InCluster.of(
+                            file,
+                            settings.seedAddresses(),
+                            replica.membership().table().removed())
+                    .encode());
         } else {
             responder.refuse("the cluster at this address speaks raft-rs's dialect");
         }

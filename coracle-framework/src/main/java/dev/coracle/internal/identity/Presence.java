@@ -7,6 +7,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.rpc.CallKind;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /** What is at an address: the reply to {@link CallKind#PRESENCE}, or the reason why there is none. */
@@ -48,10 +49,14 @@ sealed interface Presence {
      *
      * @param peers the last known addresses of the members
      * @param founders those that the cluster was founded with; empty unless this member is among them
+     * @param removed the ids of the last members that were removed; empty if its version does not say
      */
-    record InCluster(Configuration configuration, long clusterId, List<String> peers, List<Founder> founders)
+    record InCluster(
+            Configuration configuration, long clusterId, List<String> peers, List<Founder> founders, List<Long> removed)
             implements Presence {
-        static InCluster of(ClusterFile file, List<String> configuredAddresses) {
+        private static final int MAX_REMOVED = 1024;
+
+        static InCluster of(ClusterFile file, List<String> configuredAddresses, Collection<Long> removed) {
             List<Founder> founders = new ArrayList<>();
             if (file.knowsAllFounders()) {
                 for (Member first : file.firstMembers()) {
@@ -64,7 +69,10 @@ sealed interface Presence {
                     file.peers().values().stream()
                             .filter(address -> !address.isEmpty())
                             .toList(),
-                    founders);
+                    founders,
+                    removed.stream()
+                            .skip(Math.max(0, removed.size() - MAX_REMOVED))
+                            .toList());
         }
 
         byte[] encode() {
@@ -73,7 +81,7 @@ sealed interface Presence {
             writeTexts(out.int64(clusterId), peers);
             out.int32(founders.size());
             founders.forEach(founder -> out.text(founder.address()).int64(founder.incarnation()));
-            return out.toByteArray();
+            return out.ids(removed).toByteArray();
         }
     }
 
@@ -98,7 +106,7 @@ sealed interface Presence {
         for (int i = in.count("founders", Integer.BYTES + Long.BYTES); i > 0; i--) {
             founders.add(new Founder(in.text("address"), in.int64("incarnation")));
         }
-        return new InCluster(configuration, clusterId, peers, founders);
+        return new InCluster(configuration, clusterId, peers, founders, in.hasMore() ? in.ids("removed") : List.of());
     }
 
     private static void writeTexts(ByteWriter out, List<String> texts) {

@@ -1,11 +1,13 @@
 package dev.coracle.internal.local;
 
+import dev.coracle.StopReason;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.DivergedException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
+import java.io.IOException;
 
 /** Turns the failure that stops a member into advice for its operator. */
 public final class FailureAdvice {
@@ -14,6 +16,8 @@ public final class FailureAdvice {
     static final String OUT_OF_MEMORY =
             "the process has run out of memory. No acknowledged write is lost. End the process, since other parts"
                     + " of it may have failed as well, and give it more memory, or smaller commands and limits";
+
+    private static final String COMMAND_FAILED = "the state machine failed at entry ";
 
     private FailureAdvice() {}
 
@@ -30,7 +34,7 @@ public final class FailureAdvice {
                             + ". Its directory, and those of a majority, were restored from older copies or lost"
                             + " synced writes. This member's directory may be the only one that has them: KEEP IT, and"
                             + " copy it before anything else. `coracle cluster recover` starts a new cluster from its"
-                            + " data"
+                            + " data; of a host, take `coracle cluster backup --from DIR` and restore that"
                     : "this member has lost entries that it had acknowledged: " + lost.getMessage()
                             + ". Its directory was restored from an older copy, or its disk lost synced writes. It must"
                             + " not take part any more, because other members rely on the lost entries: set the"
@@ -39,6 +43,25 @@ public final class FailureAdvice {
         return "an invariant is broken, or the state machine failed: " + ApplicationCode.describe(cause)
                 + ". No acknowledged write is lost; find the cause before the node is started again,"
                 + " because it will read the same log. " + GUIDE;
+    }
+
+    /** Whether a member's files may be the reason for its stop. They are not if it was closed, or a command threw. */
+    public static boolean suspectsFiles(StopReason reason) {
+        return reason.kind() == StopReason.Kind.FAILED && !reason.text().startsWith(COMMAND_FAILED);
+    }
+
+    /** Whether a member has stopped because a file could not be opened at that moment. Java reports no error numbers. */
+    public static boolean isTemporary(StopReason reason) {
+        Throwable cause = suspectsFiles(reason) ? reason.cause() : null;
+        // The limit guards against a cycle of causes.
+        for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
+            if ((cause instanceof StorageException storage && storage.isTemporary())
+                    || (cause instanceof IOException
+                            && String.valueOf(cause.getMessage()).contains("Too many open files"))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The advice for a command at which a machine on disk could not use its files. */
@@ -51,7 +74,7 @@ public final class FailureAdvice {
     /** The advice for a command that threw; {@code skipSetting} is the operator's name for {@code skipEntry}. */
     public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();
-        return "the state machine failed at entry " + command.index()
+        return COMMAND_FAILED + command.index()
                 + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
                 + ApplicationCode.describe(command.thrown())
                 + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"

@@ -9,6 +9,7 @@ import dev.coracle.internal.request.ForeignLeaders;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.request.NewcomerCheck;
 import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.Transport;
@@ -58,9 +59,9 @@ public interface GroupContext {
 
     List<String> certificateWarnings();
 
-    /** What is wrong with the other groups that this group's member runs. */
-    default List<String> hostingWarnings() {
-        return List.of();
+    /** The other groups that this group's member runs. Not called before {@link GroupEngine#prepare}. */
+    default HostedGroups hostedGroups() {
+        return HostedGroups.NONE;
     }
 
     /** When the member's certificate expires; empty without one. */

@@ -5,6 +5,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.WarningSource;
 import dev.coracle.World;
+import dev.coracle.internal.application.GuardedWarnings;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.RequiringSource;
@@ -194,7 +195,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     private LocalStatus newStatus(ActivityCounters counters) {
-        WarningSource machineStatus = settings.machine instanceof WarningSource source ? source : List::of;
+        WarningSource machineStatus =
+                settings.machine instanceof WarningSource source ? new GuardedWarnings(source) : List::of;
         return new LocalStatus(
                 node,
                 view,
@@ -208,9 +210,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         replica.snapshotGuard()::warnings,
                         () -> context.protocol().warnings(),
                         context::certificateWarnings,
-                        context::hostingWarnings,
                         machineStatus::warnings),
                 machineStatus::usage,
+                context::hostedGroups,
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,

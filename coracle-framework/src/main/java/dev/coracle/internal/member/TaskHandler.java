@@ -17,6 +17,7 @@ import dev.coracle.internal.membership.AnnounceTask;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.JoinTask;
 import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.RemoveLostTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.RoleChangeTask;
@@ -158,6 +159,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
             case CallKind.ANNOUNCE -> AnnounceTask.read(in);
             case CallKind.REMOVE -> RemoveTask.read(in);
+            case CallKind.REMOVE_LOST -> RemoveLostTask.read(in);
             case CallKind.LEAVE_JOINT -> new LeaveJointTask();
             case CallKind.TRANSFER -> TransferTask.read(in);
             case CallKind.CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);

@@ -195,14 +195,18 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         }
         List<Long> abandonedJoiners = local.joiners().abandonedJoiners(members.configuration());
         List<ConfChangeSingle> changes = new ArrayList<>();
-        List<Long> gone = new ArrayList<>();
+        List<Long> unawaited = new ArrayList<>(List.of(id));
         members.table().members().forEach((member, known) -> {
             // Do not replace a member that has moved, even if the log still has its old address.
             boolean sameAddress = known.address().equals(address)
                     && member != local.node().id()
                     && address.equals(local.contacts().addressOf(member));
-            if (sameAddress) {
-                gone.add(member);
+            // A replaced host may hold what a group still needs. The joiner removes it once all groups have given it
+            // up.
+            boolean lingers =
+                    !sameAddress && member == joiner.replaces() && local.rules().releasesVoters();
+            if (sameAddress || lingers) {
+                unawaited.add(member);
             }
             if (sameAddress || member == joiner.replaces() || abandonedJoiners.contains(member)) {
                 LOG.info(
@@ -215,7 +219,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                                 : member == joiner.replaces()
                                         ? ", as requested"
                                         : ", which became unreachable before its promotion");
-                changes.add(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, member));
+                changes.add(new ConfChangeSingle(
+                        lingers ? ConfChangeType.ADD_LEARNER_NODE : ConfChangeType.REMOVE_NODE, member));
             }
         });
         changes.add(new ConfChangeSingle(type, id));
@@ -227,7 +232,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 Map.of(id, new MemberTable.Details(address, incarnation)),
                 ConfChangeTransition.AUTO,
                 type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY,
-                gone);
+                unawaited);
         new Reconfiguration(local, goal, deadlineNanos, reply).advance(members.configuration());
     }
 }

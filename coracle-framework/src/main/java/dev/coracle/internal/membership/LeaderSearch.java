@@ -157,7 +157,9 @@ public final class LeaderSearch {
     /** Logs a rate-limited warning that there is no leader, naming the unreachable voters. */
     private void warn(Set<Long> reachable) {
         long now = timing.nanoTime();
-        if (leaderlessChecks == 0 || node.leader() != RawNode.NONE || now - nextWarningNanos < 0) {
+        // A joiner knows no voters until it is added, and its start says what it waits for.
+        boolean joins = replica.membership().configuration().voters().isEmpty();
+        if (joins || leaderlessChecks == 0 || node.leader() != RawNode.NONE || now - nextWarningNanos < 0) {
             return;
         }
         warningIntervalNanos = Math.min(2 * warningIntervalNanos, MAX_WARNING_INTERVAL_NANOS);

@@ -47,14 +47,15 @@ public final class Reconfiguration {
      * The requested change.
      *
      * @param updates the addresses and incarnations that the change records, by id
-     * @param gone the removed members whose data is known to be lost, so that waiting for their release would protect nothing
+     * @param unawaited the members whose release the change does not wait for: their data is known to be lost, or a joiner
+     *     takes their place and has to be added first
      */
     record Goal(
             List<ConfChangeSingle> changes,
             Map<Long, MemberTable.Details> updates,
             ConfChangeTransition transition,
             MajorityCheck.Need need,
-            List<Long> gone) {
+            List<Long> unawaited) {
         /** An operator's change to existing members. */
         static Goal of(List<ConfChangeSingle> changes) {
             return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY, List.of());
@@ -220,7 +221,7 @@ public final class Reconfiguration {
     }
 
     private void finish(ConfState current) {
-        List<Long> removed = VoterChange.without(idsOf(ConfChangeType.REMOVE_NODE, goal.changes()), goal.gone());
+        List<Long> removed = VoterChange.without(idsOf(ConfChangeType.REMOVE_NODE, goal.changes()), goal.unawaited());
         afterRelease(removed, () -> submitLast(current));
     }
 
@@ -243,9 +244,8 @@ public final class Reconfiguration {
                 Replies.of(
                         next -> {
                             reached = next;
-                            afterRelease(
-                                    idsOf(ConfChangeType.ADD_LEARNER_NODE, goal.changes()),
-                                    () -> reply.done(Done.DONE));
+                            List<Long> learners = idsOf(ConfChangeType.ADD_LEARNER_NODE, goal.changes());
+                            afterRelease(VoterChange.without(learners, goal.unawaited()), () -> reply.done(Done.DONE));
                         },
                         this::fail));
     }

@@ -1,6 +1,8 @@
 package dev.coracle.internal.placement;
 
 import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
@@ -8,28 +10,56 @@ import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Proposes a host's declarations until its catalogue has them, or contradicts them. Runs on the root group's worker. */
+/**
+ * Proposes a host's declarations until its catalogue has them, or contradicts them. Each waits until a majority of the hosts has
+ * its type, so a version that is tried on one host leaves nothing behind. Runs on the root group's worker.
+ */
 final class Declarer {
+    /** The longest pause between two surveys, in election timeouts. The host that completes a majority declares at once itself. */
+    private static final int MAX_PAUSE = 8;
+
     private final CatalogueCommand.Declare command;
     private final CommandSender<CatalogueCommand, String> commands;
+    private final TypeSurvey survey;
     private final World.Worker worker;
     private final Timing timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
-    private boolean proposing;
+    /** Completes when all groups that are still missing wait for other hosts to get their types. */
+    private final CompletableFuture<Done> blocked = new CompletableFuture<>();
+
+    private CatalogueState state = CatalogueState.EMPTY;
+
+    /** Whether a survey or a proposal is under way. */
+    private boolean busy;
+
+    /** Counts the rounds, so that a pause that was cut short begins none. */
+    private long round;
+
+    private int pause = 1;
     private volatile String reason = "the root group has not answered yet";
+
+    /** The types that too few hosts have, each with the hosts that have said so. */
+    private volatile Map<String, List<Long>> lacking = Map.of();
 
     Declarer(
             CatalogueCommand.Declare command,
             CommandSender<CatalogueCommand, String> commands,
+            TypeSurvey survey,
             World.Worker worker,
             Timing timing) {
         this.command = command;
         this.commands = commands;
+        this.survey = survey;
         this.worker = worker;
         this.timing = timing;
     }
@@ -38,39 +68,106 @@ final class Declarer {
         return outcome;
     }
 
-    List<String> warnings() {
-        return outcome.isDone() ? List.of() : List.of("not all declared groups exist yet: " + reason);
+    CompletableFuture<Done> blocked() {
+        return blocked;
     }
 
-    void onState(CatalogueState state) {
+    boolean othersLack(String type) {
+        return lacking.containsKey(type);
+    }
+
+    List<String> warnings() {
+        if (outcome.isDone()) {
+            return List.of();
+        }
+        List<String> waits = lacking.entrySet().stream()
+                .map(each -> "its groups of the type \"" + each.getKey()
+                        + "\" are created once a majority of the hosts has that" + " type; it is missing on "
+                        + each.getValue().stream().map(Ids::nameOf).collect(Collectors.joining(", ")))
+                .toList();
+        return waits.isEmpty() ? List.of("not all declared groups exist yet: " + reason) : waits;
+    }
+
+    void onState(CatalogueState current) {
+        state = current;
         for (Declaration declared : command.declarations()) {
             String conflict = state.conflict(declared);
             if (conflict != null) {
                 outcome.complete(conflict);
             }
         }
-        if (command.declarations().stream().map(Declaration::name).allMatch(state::has)) {
+        if (missing().isEmpty()) {
             outcome.complete(Catalogue.ACCEPTED);
-        } else if (!proposing) {
-            proposing = true;
-            propose();
+        }
+        beginRound();
+    }
+
+    private List<Declaration> missing() {
+        return command.declarations().stream()
+                .filter(declared -> !state.has(declared.name()))
+                .toList();
+    }
+
+    private void beginRound() {
+        if (!busy && !outcome.isDone() && !state.hosts().isEmpty()) {
+            busy = true;
+            round++;
+            Set<String> types = missing().stream().map(Declarer::typeOf).collect(Collectors.toSet());
+            var unused = survey.ask(state.hosts(), types).thenAccept(this::onAnswers);
         }
     }
 
-    private void propose() {
-        if (!outcome.isDone()) {
-            var unused = commands.propose(command, commands.timeout()).whenComplete(this::onResult);
+    private static String typeOf(Declaration declared) {
+        return declared.traits().type();
+    }
+
+    private void onAnswers(TypeSurvey.Answers answers) {
+        if (outcome.isDone() || !answers.voters().equals(state.hosts())) {
+            busy = false;
+            beginRound();
+            return;
+        }
+        List<Declaration> possible = new ArrayList<>();
+        Map<String, List<Long>> nowLacking = new TreeMap<>();
+        for (Declaration declared : missing()) {
+            String type = typeOf(declared);
+            if (answers.majorityHas(type)) {
+                possible.add(declared);
+            } else if (!answers.lacking(type).isEmpty()) {
+                nowLacking.put(type, answers.lacking(type));
+            }
+        }
+        lacking = nowLacking;
+        if (!possible.isEmpty()) {
+            var unused = commands.propose(new CatalogueCommand.Declare(possible, command.seed()), commands.timeout())
+                    .whenComplete((result, error) -> worker.execute(() -> onResult(result, error)));
+        } else if (nowLacking.isEmpty()) {
+            reason = "too few hosts answer";
+            endRound(1);
+        } else {
+            blocked.complete(Done.DONE);
+            endRound(pause);
+            pause = Math.min(MAX_PAUSE, 2 * pause);
         }
     }
 
     private void onResult(@Nullable String result, @Nullable Throwable error) {
-        if (error != null) {
-            reason = Calls.text(error);
-            worker.schedule(this::propose, timing.electionNanos());
-        } else if (Catalogue.ACCEPTED.equals(result)) {
-            reason = "this host is catching up with the root group";
-        } else {
+        if (error == null && !Catalogue.ACCEPTED.equals(result)) {
             outcome.complete(result);
         }
+        reason = error == null ? "this host is catching up with the root group" : Calls.text(error);
+        endRound(1);
+    }
+
+    private void endRound(int electionTimeouts) {
+        busy = false;
+        long ended = round;
+        worker.schedule(
+                () -> {
+                    if (round == ended) {
+                        beginRound();
+                    }
+                },
+                electionTimeouts * timing.electionNanos());
     }
 }

@@ -71,7 +71,8 @@ public final class HostedMembership implements MembershipProtocol {
                     .map(id -> new Bootstrap.Peer(id, Bytes.EMPTY))
                     .toList());
         }
-        config.shareCommit(true)
+        config.groupName(row.name())
+                .shareCommit(true)
                 .fastFailover(true)
                 .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership).sparse());
     }

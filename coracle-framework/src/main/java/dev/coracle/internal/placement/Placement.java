@@ -1,5 +1,6 @@
 package dev.coracle.internal.placement;
 
+import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -12,12 +13,15 @@ import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Assembles the parts by which one host's groups follow the catalogue, and passes its changes on to them. Thread-safe. */
@@ -27,6 +31,9 @@ public final class Placement {
     private final CommandSender<CatalogueCommand, String> commands;
     private final MemberResources resources;
     private final RemovalReports reports;
+    private final TypeSurvey types;
+    private final Supplier<Membership> hosts;
+    private final Succession succession;
 
     /** Tells apart the cluster ids of the groups of different clusters. */
     private final long seed;
@@ -46,6 +53,18 @@ public final class Placement {
         this.commands = root.commands();
         this.resources = resources;
         reports = new RemovalReports(root.route(), resources.worker, resources.timing);
+        long id = this.root.id();
+        types = new TypeSurvey(
+                id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
+        hosts = root.replica()::membership;
+        succession = new Succession(
+                id,
+                root.settings().replaces,
+                hosts,
+                catalogue::state,
+                root.route(),
+                resources.worker,
+                resources.timing);
         seed = root.context().random().nextLong();
     }
 
@@ -62,6 +81,12 @@ public final class Placement {
                     declarers.forEach(declarer -> declarer.onState(current));
                 })
                 .start(Objects.requireNonNull(root.get()), resources.timing.clock());
+        resources.worker.execute(succession::watch);
+    }
+
+    /** Completes when the host that this one replaces, if any, has been removed. */
+    public CompletableFuture<Done> replacedHostRemoved() {
+        return succession.done();
     }
 
     private void update(HostedMembership protocol) {
@@ -79,7 +104,7 @@ public final class Placement {
      */
     public CompletableFuture<String> declare(List<Declaration> declarations) {
         Declarer declarer = new Declarer(
-                new CatalogueCommand.Declare(declarations, seed), commands, resources.worker, resources.timing);
+                new CatalogueCommand.Declare(declarations, seed), commands, types, resources.worker, resources.timing);
         declarers.add(declarer);
         resources.worker.execute(() -> {
             if (state != null) {
@@ -94,11 +119,30 @@ public final class Placement {
         return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
     }
 
-    /** Why declared groups do not exist yet. */
+    /** Completes when a declaration so far waits for other hosts to get its types. */
+    public CompletableFuture<?> declarationBlocked() {
+        return CompletableFuture.anyOf(declarers.stream().map(Declarer::blocked).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Whether declared groups of a type wait until more hosts have that type. */
+    public boolean othersLack(String type) {
+        return declarers.stream().anyMatch(declarer -> declarer.othersLack(type));
+    }
+
+    /** Why declared groups do not exist yet, and on the hosts' leader, which groups still need a host that no longer votes. */
     public List<String> warnings() {
-        return declarers.stream()
-                .flatMap(declarer -> declarer.warnings().stream())
-                .toList();
+        List<String> warnings = new ArrayList<>();
+        declarers.forEach(declarer -> warnings.addAll(declarer.warnings()));
+        if (root.leader() == root.id()) {
+            for (long learner : hosts.get().configuration().learners()) {
+                List<GroupRow> groups = catalogue.state().groupsOn(learner);
+                if (!groups.isEmpty()) {
+                    warnings.add(RootRules.notReleased(learner, groups)
+                            + ". Repair those groups. If its files are gone, remove it as lost");
+                }
+            }
+        }
+        return warnings;
     }
 
     /** The rules of a hosted group's leader. */

@@ -112,11 +112,17 @@ public final class RootRules extends NativeLeaderRules {
     }
 
     private static String stillNeeded(long host, List<GroupRow> groups) {
+        return notReleased(host, groups)
+                + ". Keep it running, and repeat the request. If a group cannot do without that replica,"
+                + " repair its other replicas or add a host; or promote " + Ids.nameOf(host) + " to keep it."
+                + " If its files are gone, remove it as lost";
+    }
+
+    static String notReleased(long host, List<GroupRow> groups) {
         String names =
                 groups.stream().limit(MAX_NAMED_GROUPS).map(GroupRow::name).collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
         return Ids.nameOf(host) + " is a learner now, but these groups have not given up their replicas there yet: "
-                + names + more + ". Keep it running, and repeat the request. If a group cannot do without that replica,"
-                + " repair its other replicas or add a host; or promote " + Ids.nameOf(host) + " to keep it";
+                + names + more;
     }
 }

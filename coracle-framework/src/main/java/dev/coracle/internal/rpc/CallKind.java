@@ -101,6 +101,12 @@ public final class CallKind {
     /** Spreads the groups' leaders over the hosts, and returns how many have moved. */
     public static final int BALANCE_LEADERS = 72;
 
+    /** Starts the receiver's stopped replica of a group again. The reply is empty. */
+    public static final int RESTART_REPLICA = 73;
+
+    /** Removes a host whose files are gone. */
+    public static final int REMOVE_LOST = 74;
+
     /** Returns the catalogue of a host's groups, after a linearizable read. */
     public static final int CATALOGUE = 75;
 

@@ -69,6 +69,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final Sessions sessions = new Sessions();
     private final HashChain hash = new HashChain();
     private final SkippedEntries skips = new SkippedEntries();
+    private final ReadProgress restoreProgress = new ReadProgress();
     private final CommandTracker tracker = new CommandTracker();
     private final ReplayedKind replayedKind = new ReplayedKind();
     private final @Nullable EntryFormatter<C> formatter;
@@ -421,7 +422,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                 head.table().matches(metadata.confState()),
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
-        snapshots.restore(metadata.index(), head.checkpoint(), replayedKind.onSnapshot(metadata.index(), data));
+        snapshots.restore(
+                metadata.index(),
+                head.checkpoint(),
+                replayedKind.onSnapshot(metadata.index(), restoreProgress.watch(data)));
         skips.restoredTo(metadata.index());
         sessions.restore(head.sessions());
         onSessions.accept(sessions);
@@ -437,5 +441,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     @Override
     public void end() {
         snapshots.end();
+    }
+
+    /** How much of their snapshots the restores since the start have read. Any thread may call. */
+    public long restoredBytes() {
+        return restoreProgress.bytes();
     }
 }

@@ -15,6 +15,9 @@ public final class SkippedEntries {
 
     private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
 
+    /** Tells the groups of a host apart in the log. */
+    private volatile long cluster;
+
     /**
      * Adds an entry before the applier runs. It need not be in the log yet, since this member may be new or behind.
      *
@@ -30,6 +33,7 @@ public final class SkippedEntries {
                             + " that includes the entry, change it to \""
                             + new EntryName(clusterId, entry.index()) + "\"");
         }
+        cluster = clusterId;
         pending.add(entry.index());
     }
 
@@ -37,7 +41,7 @@ public final class SkippedEntries {
     boolean take(long index) {
         boolean skipped = !pending.isEmpty() && pending.remove(index);
         if (skipped) {
-            LOG.warn("the command of entry {} is skipped, as configured", index);
+            LOG.warn("the command of entry {} is skipped, as configured ({})", index, new EntryName(cluster, index));
         }
         return skipped;
     }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.status;
 
+import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.internal.base.Ids;
@@ -30,6 +31,7 @@ public final class ClusterProblems {
     public static List<String> of(List<MemberReport> reports) {
         ClusterProblems problems = new ClusterProblems(reports);
         problems.checkLeader();
+        problems.checkGroups();
         problems.checkReachability();
         problems.checkMembers();
         return List.copyOf(problems.found);
@@ -58,6 +60,13 @@ public final class ClusterProblems {
         } else if (followers.size() > 1) {
             followers.forEach(
                     (leader, names) -> found.add(Ids.nameOf(leader) + " is the leader according to " + names));
+        }
+    }
+
+    private void checkGroups() {
+        int unserved = GroupCounts.unserved(reports);
+        if (unserved > 0) {
+            found.add("groups that no host serves as their leader, so that their requests fail: " + unserved);
         }
     }
 

@@ -1,15 +1,20 @@
 package dev.coracle.internal.status;
 
+import dev.coracle.Caller;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group and at the end. */
 public final class HostStatusCall {
@@ -19,15 +24,30 @@ public final class HostStatusCall {
 
     private HostStatusCall() {}
 
-    public static byte[] encode(HostStatus status) {
-        ByteWriter out = MemberList.writeMembers(status.hosts(), new ByteWriter().int64(status.id()));
-        out.int32(status.groups().size());
-        status.groups().forEach(group -> out.bytes(encodeGroup(group)));
+    /** The content of a reply. */
+    public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas) {
+        public HostStatus status() {
+            return new HostStatus(
+                    id, hosts, replicas.stream().map(ReplicaReport::status).toList());
+        }
+    }
+
+    /** Asks a host. See {@link Calls#send} for the cluster id. */
+    public static CompletableFuture<Content> ask(Caller caller, long clusterId, String address, Duration timeout) {
+        return Calls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
+                .thenApply(Calls.decoding(address, HostStatusCall::decode));
+    }
+
+    public static byte[] encode(Content content) {
+        ByteWriter out = MemberList.writeMembers(content.hosts(), new ByteWriter().int64(content.id()));
+        out.int32(content.replicas().size());
+        content.replicas().forEach(replica -> out.bytes(encodeReplica(replica)));
         return out.toByteArray();
     }
 
-    private static byte[] encodeGroup(GroupStatus group) {
-        return new ByteWriter()
+    private static byte[] encodeReplica(ReplicaReport replica) {
+        GroupStatus group = replica.status();
+        ByteWriter out = new ByteWriter()
                 .text(group.name())
                 .text(group.type())
                 .int64(group.clusterId())
@@ -39,33 +59,68 @@ public final class HostStatusCall {
                 .ids(group.voters())
                 .int32(group.toleratedFailures())
                 .text(group.problem().orElse(""))
+                .int32(group.warnings().size());
+        group.warnings().forEach(out::text);
+        return out.text(group.unreadyReason())
+                .ids(replica.lastVoters())
+                .ids(replica.silentHosts())
+                .int64(replica.commit())
+                .int64(replica.lastIndex())
                 .toByteArray();
     }
 
-    public static HostStatus decode(byte[] bytes) throws MalformedException {
+    public static Content decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         long id = in.int64("id");
         List<Member> hosts = MemberList.readMembers(in);
-        List<GroupStatus> groups = new ArrayList<>();
+        List<ReplicaReport> replicas = new ArrayList<>();
         for (int i = in.count("groups", Integer.BYTES); i > 0; i--) {
-            groups.add(readGroup(new ByteReader(in.bytes("group"))));
+            replicas.add(readReplica(new ByteReader(in.bytes("group"))));
         }
-        return new HostStatus(id, hosts, groups);
+        return new Content(id, hosts, List.copyOf(replicas));
     }
 
-    private static GroupStatus readGroup(ByteReader in) throws MalformedException {
-        return new GroupStatus(
-                in.text("name"),
-                in.text("type"),
-                in.int64("clusterId"),
-                readState(in),
-                in.int64("leader"),
-                in.int64("term"),
-                in.int64("commit"),
-                in.int64("applied"),
-                in.ids("voters"),
-                in.int32("toleratedFailures"),
-                Optional.of(in.text("problem")).filter(text -> !text.isEmpty()));
+    private static ReplicaReport readReplica(ByteReader in) throws MalformedException {
+        String name = in.text("name");
+        String type = in.text("type");
+        long clusterId = in.int64("clusterId");
+        GroupStatus.State state = readState(in);
+        long leader = in.int64("leader");
+        long term = in.int64("term");
+        long commit = in.int64("commit");
+        long applied = in.int64("applied");
+        List<Long> voters = in.ids("voters");
+        int tolerated = in.int32("toleratedFailures");
+        Optional<String> problem = Optional.of(in.text("problem")).filter(text -> !text.isEmpty());
+        // The replies of older versions end here.
+        boolean newer = in.hasMore();
+        List<String> warnings = new ArrayList<>();
+        for (int i = newer ? in.count("warnings", Integer.BYTES) : 0; i > 0; i--) {
+            warnings.add(in.text("warning"));
+        }
+        String unreadyReason = newer ? in.text("unreadyReason") : "";
+        GroupStatus status = new GroupStatus(
+                name,
+                type,
+                clusterId,
+                state,
+                leader,
+                term,
+                commit,
+                applied,
+                voters,
+                tolerated,
+                problem,
+                warnings,
+                unreadyReason);
+        return newer
+                ? new ReplicaReport(
+                        status,
+                        in.ids("lastVoters"),
+                        in.ids("silentHosts"),
+                        in.int64("storedCommit"),
+                        in.int64("lastIndex"))
+                : ReplicaReport.of(status);
     }
 
     private static GroupStatus.State readState(ByteReader in) throws MalformedException {

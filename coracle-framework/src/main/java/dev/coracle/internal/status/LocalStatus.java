@@ -33,6 +33,7 @@ public final class LocalStatus {
     private final TransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
     private final Supplier<List<Usage>> usage;
+    private final Supplier<HostedGroups> groups;
     private final Heap heap;
     private final LongSupplier sessionBytes;
     private final Timing timing;
@@ -47,6 +48,7 @@ public final class LocalStatus {
             TransferTracker transfers,
             List<Supplier<List<String>>> warnings,
             Supplier<List<Usage>> usage,
+            Supplier<HostedGroups> groups,
             Heap heap,
             LongSupplier sessionBytes,
             Timing timing,
@@ -59,6 +61,7 @@ public final class LocalStatus {
         this.transfers = transfers;
         this.warnings = warnings;
         this.usage = usage;
+        this.groups = groups;
         this.heap = heap;
         this.sessionBytes = sessionBytes;
         this.timing = timing;
@@ -73,7 +76,7 @@ public final class LocalStatus {
         }
         running.status(deadlineNanos, Replies.onDone(reply, status -> {
             Status raft = status.raft();
-            reply.done(new RaftStatus(
+            RaftStatus own = new RaftStatus(
                     node.id(),
                     raft.softState().role(),
                     raft.hardState().term(),
@@ -91,7 +94,8 @@ public final class LocalStatus {
                     Stream.concat(warnings.stream().map(Supplier::get), Stream.of(status.warnings()))
                             .flatMap(List::stream)
                             .toList(),
-                    counters.activity(status)));
+                    counters.activity(status));
+            groups.get().addTo(own, deadlineNanos, reply);
         }));
     }
 
@@ -115,7 +119,13 @@ public final class LocalStatus {
                 transfers.transfers(),
                 heap,
                 sessionBytes.getAsLong(),
-                usage.get());
+                Stream.concat(usage().stream(), groups.get().usage().stream()).toList(),
+                groups.get().counts());
+    }
+
+    /** The size of this member's own state against its limits. Does not block. */
+    public List<Usage> usage() {
+        return usage.get();
     }
 
     /** The time since this member learned of the current leader. */

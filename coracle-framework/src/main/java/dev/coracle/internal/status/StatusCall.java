@@ -1,6 +1,7 @@
 package dev.coracle.internal.status;
 
 import dev.coracle.Caller;
+import dev.coracle.GroupCounts;
 import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
@@ -83,7 +84,8 @@ public final class StatusCall {
             List<SnapshotTransfer> transfers,
             Heap heap,
             long sessionBytes,
-            List<Usage> usage) {
+            List<Usage> usage,
+            GroupCounts groups) {
         return new MemberReport(
                 member,
                 "",
@@ -105,7 +107,8 @@ public final class StatusCall {
                 stated.level(),
                 heap,
                 sessionBytes,
-                usage);
+                usage,
+                groups);
     }
 
     /** Encodes a report without its member, which the requester already knows. */
@@ -145,6 +148,15 @@ public final class StatusCall {
                 .int32(report.usage().size());
         report.usage()
                 .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
+        GroupCounts groups = report.groups();
+        if (groups.isKnown()) {
+            out.int32(groups.groups())
+                    .int32(groups.leading())
+                    .int32(groups.stalled())
+                    .int32(groups.leaderless())
+                    .int32(groups.stopped())
+                    .int32(groups.behind());
+        }
         return out.toByteArray();
     }
 
@@ -192,6 +204,15 @@ public final class StatusCall {
         for (int i = in.hasMore() ? in.count("usage", 2 * Long.BYTES) : 0; i > 0; i--) {
             usage.add(new Usage(in.text("name"), in.int64("usedBytes"), in.int64("limitBytes")));
         }
+        GroupCounts groups = in.hasMore()
+                ? new GroupCounts(
+                        in.int32("groups"),
+                        in.int32("leading"),
+                        in.int32("stalled"),
+                        in.int32("leaderless"),
+                        in.int32("stopped"),
+                        in.int32("behind"))
+                : GroupCounts.UNKNOWN;
         return new MemberReport(
                 member,
                 "",
@@ -213,6 +234,7 @@ public final class StatusCall {
                 stated.level(),
                 heap,
                 sessionBytes,
-                usage);
+                usage,
+                groups);
     }
 }

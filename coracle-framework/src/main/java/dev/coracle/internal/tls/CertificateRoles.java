@@ -61,6 +61,8 @@ public record CertificateRoles(List<String> names, String objection) {
             CallKind.STATUS,
             CallKind.HOST_STATUS,
             CallKind.BALANCE_LEADERS,
+            CallKind.RESTART_REPLICA,
+            CallKind.REMOVE_LOST,
             CallKind.SNAPSHOT,
             CallKind.BACKUP,
             CallKind.CATALOGUE,

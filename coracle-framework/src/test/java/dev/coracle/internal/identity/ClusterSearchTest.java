@@ -92,7 +92,8 @@ class ClusterSearchTest {
 
     private byte[] member(long clusterId, long incarnationOfSelf) {
         List<Founder> founders = List.of(new Founder(self, incarnationOfSelf), new Founder(B, 2), new Founder(C, 3));
-        return new Presence.InCluster(configuration, clusterId, configuration.addresses(), founders).encode();
+        return new Presence.InCluster(configuration, clusterId, configuration.addresses(), founders, List.of())
+                .encode();
     }
 
     @Test
@@ -138,7 +139,8 @@ class ClusterSearchTest {
     @Test
     void aStrangerIsNotJoinedButAReleasedMemberIs() throws Exception {
         List<String> others = List.of("x:1");
-        byte[] stranger = new Presence.InCluster(new Configuration("default", others), 78, others, List.of()).encode();
+        byte[] stranger =
+                new Presence.InCluster(new Configuration("default", others), 78, others, List.of(), List.of()).encode();
         assertThat(search((address, round) -> address.equals(B) ? stranger : null))
                 .isEqualTo(new Outcome.Join(List.of(C)));
     }
@@ -159,7 +161,7 @@ class ClusterSearchTest {
         assertThat(Presence.decode(HexFormat.of()
                         .parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31"
                                 + "0000000100000003623a310000000000000007")))
-                .isEqualTo(new Presence.InCluster(given, CLUSTER, List.of(C), List.of(new Founder(B, 7))));
+                .isEqualTo(new Presence.InCluster(given, CLUSTER, List.of(C), List.of(new Founder(B, 7)), List.of()));
     }
 
     @Test

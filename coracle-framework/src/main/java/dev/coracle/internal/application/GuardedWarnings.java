@@ -1,0 +1,27 @@
+package dev.coracle.internal.application;
+
+import dev.coracle.Usage;
+import dev.coracle.WarningSource;
+import java.util.List;
+
+/** A state machine's warnings and usage. What it throws becomes a warning, and stops nothing. */
+public record GuardedWarnings(WarningSource source) implements WarningSource {
+    @Override
+    public List<String> warnings() {
+        try {
+            return ApplicationCode.call(machine -> List.copyOf(machine.warnings()), source);
+        } catch (ApplicationCode.FailedException e) {
+            return List.of("the warnings() of its state machine threw " + e.getMessage());
+        }
+    }
+
+    @Override
+    public List<Usage> usage() {
+        try {
+            return ApplicationCode.call(machine -> List.copyOf(machine.usage()), source);
+        } catch (ApplicationCode.FailedException e) {
+            e.log("the usage() of the state machine threw");
+            return List.of();
+        }
+    }
+}

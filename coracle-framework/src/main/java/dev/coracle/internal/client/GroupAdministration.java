@@ -1,0 +1,189 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.Verification;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.verify.Verifier;
+import dev.coracle.node.Reply;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** An operator's requests to single groups of hosts. Operators name hosts, and the groups know only the ids of their members. */
+public final class GroupAdministration {
+    /** A group, and the hosts as they were when it was looked up. */
+    private record Located(MembersReply hosts, GroupLocations.Location location) {
+        GroupRow row() {
+            return location.row();
+        }
+
+        /** Its replicas on hosts that are still members. */
+        List<Member> members() {
+            List<Member> members = new ArrayList<>();
+            for (Member host : hosts.list().members()) {
+                ReplicaRow replica = row().replicaOn(host.id());
+                if (replica != null) {
+                    Member.Role role = host.id() == location.leaderHost() ? Member.Role.LEADER : Member.Role.VOTER;
+                    members.add(new Member(replica.memberId(), host.address(), role));
+                }
+            }
+            return members;
+        }
+
+        Member on(long host) {
+            return members().stream()
+                    .filter(member -> ReplicaRow.hostOf(member.id()) == host)
+                    .findFirst()
+                    .orElseThrow(() -> failure(Ids.nameOf(host) + " has no replica of \"" + row().name()
+                            + "\"; the hosts that have one are "
+                            + members().stream()
+                                    .map(member -> ReplicaRow.hostOf(member.id()))
+                                    .toList()));
+        }
+    }
+
+    private final OperatorCalls calls;
+    private final GroupClients groups;
+    private final Caller caller;
+
+    public GroupAdministration(OperatorCalls calls, GroupClients groups, Caller caller) {
+        this.calls = calls;
+        this.groups = groups;
+        this.caller = caller;
+    }
+
+    public CompletableFuture<Long> snapshot(String name, long host) {
+        return run(
+                name,
+                OperatorCalls.SNAPSHOT_TIMEOUT,
+                group -> calls.snapshotOfReplica(
+                                group.row().clusterId(), group.on(host).address())
+                        .exceptionally(error -> {
+                            throw failure(
+                                    Calls.isOtherCluster(error)
+                                            ? "the replica of \"" + name + "\" on " + Ids.nameOf(host) + " does not run"
+                                            : Calls.text(error));
+                        }));
+    }
+
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> restart(String name, long host) {
+        byte[] request = new ByteWriter().text(name).toByteArray();
+        return run(
+                name,
+                OperatorCalls.SNAPSHOT_TIMEOUT,
+                group -> calls.callWhileAlive(
+                                group.hosts.clusterId(), group.on(host).address(), CallKind.RESTART_REPLICA, request)
+                        .handle((reply, error) -> {
+                            if (error == null) {
+                                return null;
+                            }
+                            throw failure(
+                                    Calls.isUnknownKind(CallKind.RESTART_REPLICA, Calls.text(error))
+                                            ? Ids.nameOf(host)
+                                                    + " runs an older version of Coracle: restart its process instead"
+                                            : Calls.text(error));
+                        }));
+    }
+
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> transferLeadership(String name, long host) {
+        long deadlineNanos = innerDeadline(calls.timeout());
+        return run(name, calls.timeout(), group -> {
+            PendingRequests requests = groups.forOperator(group.row());
+            CompletableFuture<Done> done = new CompletableFuture<>();
+            new Attempt<>(
+                            requests.route(),
+                            new TransferTask(group.on(host).id()),
+                            deadlineNanos,
+                            completing(done, requests))
+                    .begin();
+            return done.thenApply(any -> null);
+        });
+    }
+
+    public CompletableFuture<Verification> verify(String name, Duration timeout) {
+        if (timeout.compareTo(Duration.ZERO) <= 0) {
+            throw new IllegalArgumentException("timeout: " + timeout + " must be greater than 0");
+        }
+        Duration limit = Collections.min(List.of(timeout, PendingRequests.MAX_TIMEOUT));
+        long deadlineNanos = innerDeadline(limit);
+        return run(name, limit, group -> {
+            PendingRequests requests = groups.forOperator(group.row());
+            CompletableFuture<Verification> result = new CompletableFuture<>();
+            new Verifier(requests, caller, null, group.row().clusterId(), deadlineNanos)
+                    .run(group.members(), completing(result, requests));
+            return result.thenApply(found -> byHosts(found, group.row()));
+        });
+    }
+
+    /** Leaves time for a step to fail with its own reason before the whole request times out. */
+    private long innerDeadline(Duration limit) {
+        return groups.nanoTime() + Attempt.forwardedTimeout(limit.toNanos());
+    }
+
+    private static <T> Reply<T> completing(CompletableFuture<T> future, PendingRequests requests) {
+        return Replies.of(future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
+    }
+
+    private static Verification byHosts(Verification found, GroupRow row) {
+        Map<Long, String> digests = Ids.byId();
+        found.digests().forEach((member, digest) -> digests.put(ReplicaRow.hostOf(member), digest));
+        List<String> problems = found.problems().stream().map(row::namingHosts).toList();
+        return new Verification(
+                found.index(),
+                digests,
+                found.differing().stream().map(ReplicaRow::hostOf).toList(),
+                found.pinningChecked(),
+                problems);
+    }
+
+    private <T> CompletableFuture<T> run(String name, Duration limit, Function<Located, CompletableFuture<T>> step) {
+        byte[] request = GroupLocations.request(List.of(name));
+        return calls.run(
+                limit,
+                () -> calls.find()
+                        .thenCompose(hosts -> calls.callHost(
+                                        hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
+                                .thenApply(Calls.decoding(hosts.address(), GroupLocations::decode))
+                                .handle((reply, error) -> {
+                                    if (error != null) {
+                                        throw new CompletionException(OperatorCalls.asIoException(error));
+                                    }
+                                    if (reply.found().isEmpty()) {
+                                        throw failure(
+                                                reply.complete()
+                                                        ? "there is no group \"" + name
+                                                                + "\"; the name of a shard ends with its number, as in carts/0"
+                                                        : hosts.address() + " knows no group \"" + name
+                                                                + "\", and reaches no leader of the hosts");
+                                    }
+                                    return new Located(hosts, reply.found().get(0));
+                                }))
+                        .thenCompose(step));
+    }
+
+    private static CompletionException failure(String text) {
+        return new CompletionException(new IOException(text));
+    }
+}

@@ -1,0 +1,37 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks the founders at a start whether this member was removed while it was down, so that it can join again in the same start. */
+public final class RemovalCheck {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private RemovalCheck() {}
+
+    /**
+     * Completes with the first answer from the member's cluster, or with false if there is none. A removal that is reported is
+     * committed. One that is missed stops the member later, and the next start finds it.
+     */
+    public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterFile member) {
+        CompletableFuture<Boolean> removed = new CompletableFuture<>();
+        byte[] request = new ByteWriter().bool(false).toByteArray();
+        CompletableFuture<?>[] calls = addresses.stream()
+                .map(address -> Calls.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
+                        .thenApply(Calls.decoding(address, Presence::decode))
+                        .thenAccept(answer -> {
+                            if (answer instanceof Presence.InCluster other && other.clusterId() == member.clusterId()) {
+                                removed.complete(other.removed().contains(member.id()));
+                            }
+                        }))
+                .toArray(CompletableFuture<?>[]::new);
+        var unused = CompletableFuture.allOf(calls).whenComplete((done, failure) -> removed.complete(false));
+        return removed;
+    }
+}

@@ -1,0 +1,83 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.Identity;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/** Removes a host whose files are gone, without waiting until its groups have given it up. Refused if the host answers. */
+public record RemoveLostTask(long id) implements VoidTask {
+    private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    @Override
+    public int kind() {
+        return CallKind.REMOVE_LOST;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id);
+    }
+
+    public static RemoveLostTask read(ByteReader in) throws MalformedException {
+        RemoveLostTask read = new RemoveLostTask(in.int64("id"));
+        in.end("removal");
+        return read;
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        String address = Objects.requireNonNullElse(local.contacts().addressOf(id), "");
+        long nanos =
+                Math.max(1, Math.min(PROBE_NANOS, (deadlineNanos - local.clock().nanoTime()) / 2));
+        var unused = local.call(address, CallKind.IDENTIFY, new byte[0], Duration.ofNanos(nanos))
+                .thenApply(Calls.decoding(address, bytes -> Identity.read(new ByteReader(bytes))))
+                .whenComplete((found, silence) -> {
+                    if (id == local.node().id() || (silence == null && found.id() == id)) {
+                        reply.failed(Replies.refused(
+                                Ids.nameOf(id) + " answers, so it is not lost: remove it in the usual way"));
+                    } else {
+                        local.withMembership(
+                                deadlineNanos,
+                                reply,
+                                members -> remove(members.configuration(), local, deadlineNanos, reply));
+                    }
+                });
+    }
+
+    private void remove(ConfState current, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        if (!current.contains(id)) {
+            reply.done(Done.DONE);
+            return;
+        }
+        Reconfiguration.Goal goal = new Reconfiguration.Goal(
+                List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
+                Map.of(),
+                ConfChangeTransition.AUTO,
+                MajorityCheck.Need.MAJORITY,
+                List.of(id));
+        new Reconfiguration(local, goal, deadlineNanos, reply).advance(current);
+    }
+}

@@ -1,0 +1,175 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.internal.base.Ids;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Judges from its replicas' reports what one group can do without one of its voters. Ids are those of members or hosts. */
+final class Quorum {
+    private final String name;
+
+    /** By id. Those that have not answered are missing. */
+    private final Map<Long, ReplicaReport> replicas;
+
+    private final List<Long> voters;
+    private final int majority;
+
+    /** The highest term of any replica. */
+    private final long term;
+
+    /** Null if no replica that has answered leads in that term. */
+    private final @Nullable ReplicaReport leader;
+
+    /**
+     * @param name the subject of the sentences
+     * @param presumedVoters the voters, if no replica knows them
+     */
+    Quorum(String name, Map<Long, ReplicaReport> replicas, List<Long> presumedVoters) {
+        this.name = name;
+        this.replicas = replicas;
+        term = replicas.values().stream()
+                .mapToLong(replica -> replica.status().term())
+                .max()
+                .orElse(0);
+        leader = replicas.entrySet().stream()
+                .filter(each -> each.getValue().status().leader() == each.getKey()
+                        && each.getValue().status().term() == term)
+                .map(Map.Entry::getValue)
+                .findFirst()
+                .orElse(null);
+        voters = leader != null
+                ? leader.lastVoters()
+                : replicas.values().stream()
+                        .filter(replica -> !replica.lastVoters().isEmpty())
+                        .max(Comparator.comparingLong(ReplicaReport::commit))
+                        .map(ReplicaReport::lastVoters)
+                        .orElse(presumedVoters);
+        majority = voters.size() / 2 + 1;
+    }
+
+    /**
+     * Why the group refuses no restart whatever it costs, or null if it may.
+     *
+     * @param intendedVoters how many voters it has once all that have joined are promoted
+     */
+    @Nullable
+    String exemption(long id, int intendedVoters) {
+        // An election or a transfer of state ends by itself, and a stop would delay it. So those do not count here.
+        if (count(this::mayStore) < majority || count(voter -> mayStore(voter) && !hangs(voter)) == 0) {
+            return name + " cannot commit anyway: " + troubles(0);
+        }
+        return voters.contains(id) && Math.max(voters.size(), intendedVoters) < 3
+                ? name + " has only " + (voters.size() == 1 ? "one voter" : "two voters") + ", and pauses without "
+                        + Ids.nameOf(id)
+                : null;
+    }
+
+    /** Why the group needs a member to go on committing, or null if it does not. */
+    @Nullable
+    String restartRefusal(long id) {
+        if (!voters.contains(id) || !mayStore(id)) {
+            return null;
+        }
+        // Replicas whose machines hang still store entries. One of them must be free to restart, which is the remedy.
+        boolean enough = hangs(id)
+                ? count(voter -> voter != id && (keepsUp(voter) || (mayStore(voter) && hangs(voter)))) >= majority
+                : count(voter -> voter != id && keepsUp(voter)) >= majority;
+        boolean leaderAgrees = leader == null || leader.status().toleratedFailures() != 0 || !keepsUp(id);
+        if (enough && leaderAgrees) {
+            return null;
+        }
+        String troubles = troubles(id);
+        return name + " needs " + majority + " of its " + voters.size() + " voters, and so " + Ids.nameOf(id) + ": "
+                + (!troubles.isEmpty()
+                        ? troubles
+                        : voters.size() < 3
+                                ? "a new member does not vote yet"
+                                : "its leader still waits for another voter");
+    }
+
+    /** What a group with an {@link #exemption} would lose for good with a member's files, or null if nothing. */
+    @Nullable
+    String lossRefusal(long id) {
+        ReplicaReport own = replicas.get(id);
+        long commit = own == null ? ReplicaReport.UNKNOWN : own.commit();
+        if (commit == 0 || (commit == ReplicaReport.UNKNOWN && !voters.contains(id))) {
+            return null;
+        }
+        long others = count(voter -> voter != id && holds(voter, 0));
+        boolean damaged = commit > 0 && !holds(id, 0);
+        if (others == majority - 1 && others > 0 && voters.contains(id) && !damaged) {
+            return name + " would lose its majority for good: only " + others
+                    + " of its other voters would have its log";
+        }
+        return replicas.keySet().stream().anyMatch(other -> other != id && holds(other, commit))
+                ? null
+                : name + " may have its last copy on " + Ids.nameOf(id);
+    }
+
+    private boolean holds(long id, long index) {
+        ReplicaReport replica = replicas.get(id);
+        return replica != null && replica.commit() > 0 && replica.lastIndex() >= index;
+    }
+
+    private long count(LongPredicate condition) {
+        return voters.stream().filter(condition::test).count();
+    }
+
+    /** Whether a voter stores entries, or is on its way to. One that does not answer may merely be out of the asker's reach. */
+    private boolean mayStore(long id) {
+        ReplicaReport replica = replicas.get(id);
+        return replica == null
+                ? !isSilentToLeader(id)
+                        && replicas.values().stream()
+                                .anyMatch(other -> other.status().leader() != 0)
+                : replica.status().state() != GroupStatus.State.STOPPED
+                        && !Symptoms.storesNothing(replica.status().warnings());
+    }
+
+    private boolean isSilentToLeader(long id) {
+        return leader != null && leader.silentHosts().contains(id);
+    }
+
+    private boolean hangs(long id) {
+        ReplicaReport replica = replicas.get(id);
+        return replica != null && Symptoms.hangs(replica.status().warnings());
+    }
+
+    private boolean keepsUp(long id) {
+        return trouble(id) == null;
+    }
+
+    /** Why a voter cannot be relied on, as the end of a sentence about it. */
+    private @Nullable String trouble(long id) {
+        ReplicaReport replica = replicas.get(id);
+        if (replica == null) {
+            return "does not answer";
+        }
+        GroupStatus status = replica.status();
+        if (status.state() != GroupStatus.State.RUNNING) {
+            return status.state() == GroupStatus.State.STOPPED ? "has stopped its replica" : "is starting its replica";
+        }
+        if (!status.unreadyReason().isEmpty()) {
+            return "is not ready (" + status.unreadyReason() + ")";
+        }
+        if (Symptoms.storesNothing(status.warnings())) {
+            return "has a full disk";
+        }
+        if (status.leader() == 0 || status.term() != term || !status.voters().contains(id)) {
+            return "follows no current leader";
+        }
+        return isSilentToLeader(id) ? "does not reach the leader" : null;
+    }
+
+    private String troubles(long except) {
+        return voters.stream()
+                .filter(voter -> voter != except && !keepsUp(voter))
+                .map(voter -> Ids.nameOf(voter) + " " + trouble(voter))
+                .collect(Collectors.joining("; "));
+    }
+}

@@ -1,0 +1,116 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.StopCheck;
+import dev.coracle.internal.base.Ids;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Decides whether a member or a host may stop, by what all of them report. */
+public final class StopSurvey {
+    private final long id;
+    private final List<Long> voters;
+    private final int intendedVoters;
+    private final List<String> restartRefusals = new ArrayList<>();
+    private final List<String> lossRefusals = new ArrayList<>();
+    private final List<String> remarks = new ArrayList<>();
+
+    private StopSurvey(long id, List<MemberReport> reports, String name) {
+        this.id = id;
+        voters = reports.stream()
+                .filter(report -> report.member().role() != Member.Role.LEARNER)
+                .map(report -> report.member().id())
+                .toList();
+        intendedVoters =
+                (int) reports.stream().filter(report -> !staysLearner(report)).count();
+        List<Long> members =
+                reports.stream().map(report -> report.member().id()).toList();
+        Map<Long, ReplicaReport> answers = Ids.byId();
+        reports.stream()
+                .filter(MemberReport::isAnswered)
+                .forEach(report -> answers.put(report.member().id(), ReplicaReport.of(report, voters)));
+        if (!members.contains(id)) {
+            restartRefusals.add(Ids.nameOf(id) + " is no member; the members are "
+                    + members.stream().map(Long::toUnsignedString).toList());
+        } else if (answers.isEmpty()) {
+            restartRefusals.add("no member has told its status");
+        } else {
+            judge(name, answers);
+        }
+    }
+
+    private static boolean staysLearner(MemberReport report) {
+        return report.member().role() == Member.Role.LEARNER
+                && report.isAnswered()
+                && report.unreadyReason().isEmpty()
+                && !Symptoms.awaitsVote(report.warnings());
+    }
+
+    /** Decides for a member of a single group. */
+    public static StopCheck ofMember(long id, List<MemberReport> reports) {
+        return new StopSurvey(id, reports, "the cluster").result();
+    }
+
+    /**
+     * Decides for a host. The future does not fail.
+     *
+     * @param ask asks a host for its groups. Only those are asked that have reported as members
+     */
+    public static CompletableFuture<StopCheck> ofHost(
+            long id, List<MemberReport> reports, Function<Member, CompletableFuture<HostStatusCall.Content>> ask) {
+        List<CompletableFuture<Optional<HostStatusCall.Content>>> calls = reports.stream()
+                .filter(MemberReport::isAnswered)
+                .map(report ->
+                        ask.apply(report.member()).thenApply(Optional::of).exceptionally(silent -> Optional.empty()))
+                .toList();
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> {
+                    StopSurvey survey = new StopSurvey(id, reports, "the cluster of hosts");
+                    survey.judgeGroups(
+                            calls.stream().flatMap(call -> call.join().stream()).toList());
+                    return survey.result();
+                });
+    }
+
+    private void judgeGroups(List<HostStatusCall.Content> hosts) {
+        if (hosts.isEmpty()) {
+            restartRefusals.add("no host has told the status of its groups");
+        }
+        Map<String, Map<Long, ReplicaReport>> groups = new TreeMap<>();
+        for (HostStatusCall.Content host : hosts) {
+            for (ReplicaReport replica : host.replicas()) {
+                // Without a cluster id, the group is only declared there.
+                if (replica.status().clusterId() != 0) {
+                    groups.computeIfAbsent(replica.status().name(), name -> Ids.byId())
+                            .put(host.id(), replica);
+                }
+            }
+        }
+        groups.forEach((name, replicas) -> judge("the group \"" + name + "\"", replicas));
+    }
+
+    private void judge(String name, Map<Long, ReplicaReport> replicas) {
+        Quorum quorum = new Quorum(name, replicas, voters);
+        String exemption = quorum.exemption(id, intendedVoters);
+        if (exemption == null) {
+            Optional.ofNullable(quorum.restartRefusal(id)).ifPresent(restartRefusals::add);
+        } else {
+            remarks.add(exemption);
+            Optional.ofNullable(quorum.lossRefusal(id)).ifPresent(lossRefusals::add);
+        }
+    }
+
+    private StopCheck result() {
+        return new StopCheck(
+                restartRefusals,
+                Stream.concat(restartRefusals.stream(), lossRefusals.stream()).toList(),
+                remarks);
+    }
+}
