@@ -106,7 +106,15 @@ public final class Main {
         String text = String.valueOf(failure.getMessage());
         err.println(
                 command.preprocessor() instanceof OptionsFromEnvironment options ? options.withSources(text) : text);
-        CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
+        CommandLine cluster = command.subcommands().get("cluster");
+        String first = failure instanceof CommandLine.UnmatchedArgumentException unknown
+                ? unknown.getUnmatched().stream().findFirst().orElse("")
+                : "";
+        if (cluster != null && cluster.getSubcommands().containsKey(first)) {
+            err.println("Did you mean: " + command.qualifiedName() + " cluster " + first + "?");
+        } else {
+            CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
+        }
         if (!command.subcommands().isEmpty()) {
             err.println("Commands: " + String.join(", ", command.subcommands().keySet()));
         }

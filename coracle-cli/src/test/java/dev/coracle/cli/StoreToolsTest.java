@@ -99,7 +99,7 @@ class StoreToolsTest {
 
     @Test
     void theStatusShowsTheSizeAgainstTheLimits() {
-        assertThat(status).containsPattern("store size: .* of 134 MB").contains("store history: ");
+        assertThat(status).containsPattern("store size: .* of 128 MiB").contains("store history: ");
     }
 
     @Test

@@ -32,11 +32,11 @@ final class ClientOptions {
         return client;
     }
 
-    HostClient openHosts(List<String> addresses) throws IOException {
+    HostClient.Builder hostBuilder(List<String> addresses) throws IOException {
         HostClient.Builder client = HostClient.builder().addresses(addresses).tls(tls.credentials());
         if (clusterName != null) {
             client.clusterName(clusterName);
         }
-        return client.open();
+        return client;
     }
 }

@@ -19,6 +19,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +48,8 @@ import picocli.CommandLine.Spec;
             ClusterOperations.Members.class,
             GroupOperations.Groups.class,
             GroupOperations.Balance.class,
+            GroupOperations.Restart.class,
+            CanStopCommand.class,
             ClusterOperations.Add.class,
             ClusterOperations.Replace.class,
             ClusterOperations.Remove.class,
@@ -75,7 +79,7 @@ public final class ClusterCommand implements Runnable {
             description = {
                 "Writes a backup of a running cluster, or of a member that does not run, to a file.",
                 "",
-                "That of a running cluster has everything that was acknowledged before, and holds up nobody. That of hosts has all their groups.",
+                "That of a running cluster has everything that was acknowledged before, and holds up nobody. That of hosts has all their groups, unless some are left out.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = Version.class,
@@ -85,7 +89,7 @@ public final class ClusterCommand implements Runnable {
     int backup(
             @Parameters(paramLabel = "FILE", description = "The backup; there must be no such file.") Path file,
             @ArgGroup(multiplicity = "1") Origin origin,
-            @Mixin ClientOptions options) {
+            @Mixin BackupOptions options) {
         return Work.run(spec, () -> {
             write(file, origin, options);
             spec.commandLine().getOut().printf("%s: %d bytes%n", file, Files.size(file));
@@ -94,7 +98,7 @@ public final class ClusterCommand implements Runnable {
     }
 
     /** Writes a file that is there whole or not at all, and that the owner alone may read, as a data directory. */
-    private void write(Path file, Origin origin, ClientOptions options)
+    private void write(Path file, Origin origin, BackupOptions options)
             throws IOException, StartException, StorageException {
         if (Files.exists(file)) {
             throw new CommandFailedException(file + " is there: name another file, or move it away");
@@ -117,7 +121,7 @@ public final class ClusterCommand implements Runnable {
     }
 
     /** A member may fail in the middle. One that has met a damaged file then refuses at once, so that another is asked. */
-    private void fetch(Path file, Origin origin, ClientOptions options)
+    private void fetch(Path file, Origin origin, BackupOptions options)
             throws IOException, StartException, StorageException {
         for (int attempt = 1; ; attempt++) {
             Progress out =
@@ -126,7 +130,11 @@ public final class ClusterCommand implements Runnable {
                 origin.backup(out, options);
                 return;
             } catch (IOException e) {
-                if (!out.isIntactAndNotEmpty() || origin.directory != null || attempt == BACKUP_ATTEMPTS) {
+                boolean groupIsDown = String.valueOf(e.getMessage()).startsWith("no host can back up");
+                if (!out.isIntactAndNotEmpty()
+                        || groupIsDown
+                        || origin.directory != null
+                        || attempt == BACKUP_ATTEMPTS) {
                     throw e;
                 }
                 Work.note(spec, "the backup begins again: " + e.getMessage());
@@ -146,22 +154,36 @@ public final class ClusterCommand implements Runnable {
         @Option(names = "--from", paramLabel = "DIR", description = "The data directory of a member that does not run.")
         private @Nullable Path directory;
 
-        void backup(OutputStream out, ClientOptions options) throws IOException, StartException, StorageException {
+        void backup(OutputStream out, BackupOptions options) throws IOException, StartException, StorageException {
             if (directory == null) {
                 backupRunning(out, options);
             } else if (HostContents.isIn(new FileDisk(), directory)) {
                 try (StoppedHost host = StoppedHost.open(directory)) {
-                    host.backup(out);
+                    if (options.without.isEmpty()) {
+                        host.backup(out);
+                    } else {
+                        host.backup(options.keep(host.groups()), out);
+                    }
                 }
             } else {
+                if (!options.without.isEmpty()) {
+                    throw new CommandFailedException(
+                            "--without is for hosts with many groups, and " + directory + " holds none");
+                }
                 try (StoppedMember member = StoppedMember.open(directory)) {
                     member.backup(out);
                 }
             }
         }
 
-        private void backupRunning(OutputStream out, ClientOptions options) throws IOException {
-            try (ClusterClient client = options.open(addresses)) {
+        private void backupRunning(OutputStream out, BackupOptions options) throws IOException {
+            try (ClusterClient client = options.client
+                    .builder(addresses)
+                    .requestTimeout(options.timeout)
+                    .open()) {
+                if (!options.without.isEmpty()) {
+                    RunningCluster.requireHosts(client, "--without");
+                }
                 try {
                     client.backup(out);
                 } catch (IOException e) {
@@ -169,11 +191,54 @@ public final class ClusterCommand implements Runnable {
                     if (!RunningCluster.areHosts(client)) {
                         throw e;
                     }
-                    try (HostClient hosts = options.openHosts(addresses)) {
-                        hosts.backup(out);
-                    }
+                    backupHosts(out, options);
                 }
             }
+        }
+
+        private void backupHosts(OutputStream out, BackupOptions options) throws IOException {
+            try (HostClient hosts = options.client
+                    .hostBuilder(addresses)
+                    .requestTimeout(options.timeout)
+                    .open()) {
+                if (options.without.isEmpty()) {
+                    hosts.backup(out);
+                } else {
+                    hosts.backup(options.keep(GroupChoice.existing(hosts)), out);
+                }
+            }
+        }
+    }
+
+    /** How a backup is made. */
+    static final class BackupOptions {
+        @Option(
+                names = "--without",
+                paramLabel = "NAME",
+                split = ",",
+                description =
+                        "On hosts: leaves out a group, a shard or a set of shards. A restore needs all shards of a set, or none.")
+        private List<String> without = List.of();
+
+        @Option(
+                names = "--timeout",
+                paramLabel = "DURATION",
+                converter = DurationConverter.class,
+                defaultValue = "10s",
+                description =
+                        "How long a member may take to answer, apart from its snapshot (default: ${DEFAULT-VALUE}).")
+        private Duration timeout = Duration.ZERO;
+
+        @Mixin
+        private ClientOptions client;
+
+        List<String> keep(List<String> groups) {
+            List<String> kept = new ArrayList<>(groups);
+            kept.removeAll(GroupChoice.matching(groups, without));
+            if (kept.isEmpty()) {
+                throw new CommandFailedException("--without leaves no group");
+            }
+            return kept;
         }
     }
 

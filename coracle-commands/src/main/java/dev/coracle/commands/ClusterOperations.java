@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
+import dev.coracle.GroupCounts;
+import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
@@ -82,10 +84,12 @@ final class ClusterOperations {
 
     private static void print(List<MemberReport> reports, List<String> problems, PrintWriter out) {
         ClusterTable.lines(reports).forEach(out::println);
-        for (List<String> paragraph : List.of(ClusterTable.usage(reports), ClusterTable.transfers(reports), problems)) {
+        List<String> hint = ClusterTable.areHosts(reports) ? List.of("`cluster groups` lists the groups") : List.of();
+        for (List<String> paragraph :
+                List.of(ClusterTable.usage(reports), ClusterTable.transfers(reports), problems, hint)) {
             if (!paragraph.isEmpty()) {
                 out.println();
-                paragraph.forEach(out::println);
+                paragraph.forEach(line -> out.println(GroupTable.visible(line)));
             }
         }
     }
@@ -111,6 +115,16 @@ final class ClusterOperations {
                     .put("lastIndex", report.lastIndex())
                     .put("snapshotIndex", report.snapshotIndex())
                     .put("usableBytes", report.usableBytes());
+            member.put("unreadyReason", report.unreadyReason());
+            GroupCounts groups = report.groups();
+            if (groups.isKnown()) {
+                member.putObject("groups")
+                        .put("count", groups.groups())
+                        .put("leading", groups.leading())
+                        .put("leaderless", groups.leaderless())
+                        .put("stopped", groups.stopped())
+                        .put("behind", groups.behind());
+            }
             ArrayNode transfers = member.putArray("transfers");
             for (SnapshotTransfer transfer : report.transfers()) {
                 transfers
@@ -213,8 +227,11 @@ final class ClusterOperations {
         /** How long a host may take to give up its replicas: as long as {@code HostClient.remove} allows by default. */
         private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(45);
 
-        @Parameters(paramLabel = "ID", description = "The member's id, as status prints it.")
-        private long id;
+        @Parameters(
+                paramLabel = "ID",
+                converter = IdConverter.class,
+                description = "The member's id, as status prints it.")
+        long id;
 
         private final Function<ClusterClient, Function<Long, CompletableFuture<@Nullable Void>>> change;
 
@@ -269,8 +286,27 @@ final class ClusterOperations {
                 "Refused unless a majority of the other voters keeps up with the log.",
             })
     static final class Remove extends Change {
+        @Option(
+                names = "--lost",
+                description = "On hosts: its files are gone, so do not wait for groups that still count on it.")
+        private boolean lost;
+
         Remove() {
             super(client -> client::remove);
+        }
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (!lost) {
+                return super.run(client, out);
+            }
+            RunningCluster.requireHosts(client, "--lost");
+            RunningCluster.member(client, id);
+            try (HostClient hosts = cluster.openHosts()) {
+                RunningCluster.await(hosts.removeLost(id));
+            }
+            printMembers(client, out);
+            return 0;
         }
 
         @Override
@@ -281,19 +317,54 @@ final class ClusterOperations {
 
     @Command(name = "transfer", description = "Hands leadership to a voter.")
     static final class Transfer extends Change {
+        @Mixin
+        private GroupChoice groups;
+
+        @Option(
+                names = "--all-groups",
+                description = "On hosts: every group. Without an option, only the list of groups moves.")
+        private boolean allGroups;
+
         Transfer() {
             super(client -> client::transferLeadership);
+        }
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (!allGroups && !groups.isGiven()) {
+                return super.run(client, out);
+            }
+            RunningCluster.requireHosts(client, allGroups ? "--all-groups" : "--group");
+            RunningCluster.member(client, id);
+            return groups.forEach(cluster, out, (hosts, group) -> {
+                RunningCluster.await(hosts.transferLeadership(group, id));
+                out.println(group + ": " + ClusterTable.name(id) + " leads");
+                return true;
+            });
         }
     }
 
     @Command(name = "snapshot", description = "Lets a member take a snapshot of its state, and drop what is older.")
     static final class Snapshot extends Operation {
-        @Parameters(paramLabel = "ID", description = "The member's id, as status prints it.")
+        @Parameters(
+                paramLabel = "ID",
+                converter = IdConverter.class,
+                description = "The member's id, as status prints it.")
         private long id;
 
+        @Mixin
+        private GroupChoice groups;
+
         @Override
-        int run(ClusterClient client, PrintWriter out) {
-            RunningCluster.refuseHosts(client, "snapshot");
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (groups.appliesTo(client)) {
+                RunningCluster.member(client, id);
+                return groups.forEach(cluster, out, (hosts, group) -> {
+                    long index = RunningCluster.await(hosts.snapshot(group, id));
+                    out.printf("%s: %s has a snapshot at %d%n", group, ClusterTable.name(id), index);
+                    return true;
+                });
+            }
             long index = RunningCluster.await(client.snapshot(RunningCluster.member(client, id)));
             out.printf("%s has a snapshot at %d%n", ClusterTable.name(id), index);
             return 0;
@@ -319,7 +390,10 @@ final class ClusterOperations {
                 "Refused for a member that answers.",
             })
     static final class Replace extends Operation {
-        @Parameters(paramLabel = "ID", description = "The id of the lost member, as status prints it.")
+        @Parameters(
+                paramLabel = "ID",
+                converter = IdConverter.class,
+                description = "The id of the lost member, as status prints it.")
         private long id;
 
         @Override

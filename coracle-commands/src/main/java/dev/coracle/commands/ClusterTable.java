@@ -1,5 +1,6 @@
 package dev.coracle.commands;
 
+import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import java.time.Duration;
@@ -14,15 +15,38 @@ final class ClusterTable {
     private static final List<String> HEAD =
             List.of("NODE", "ADDRESS", "ROLE", "TERM", "LAST", "APPLIED", "BEHIND", "SNAPSHOT", "FREE", "VERSION");
 
+    private static final List<String> HEAD_OF_HOSTS = List.of(
+            "NODE", "ADDRESS", "ROLE", "GROUPS", "LEADING", "LEADERLESS", "BEHIND", "STOPPED", "FREE", "VERSION");
+
     private ClusterTable() {}
 
     /** The lines of the table, its head first. */
     static List<String> lines(List<MemberReport> reports) {
         long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
         List<List<String>> rows = new ArrayList<>();
-        rows.add(HEAD);
-        reports.forEach(report -> rows.add(row(report, commit)));
+        boolean hosts = areHosts(reports);
+        rows.add(hosts ? HEAD_OF_HOSTS : HEAD);
+        reports.forEach(report -> rows.add(hosts && report.isAnswered() ? hostRow(report) : row(report, commit)));
         return align(rows);
+    }
+
+    /** Whether any member counts its groups. */
+    static boolean areHosts(List<MemberReport> reports) {
+        return reports.stream().anyMatch(report -> report.groups().isKnown());
+    }
+
+    /** A host's own indexes and leadership are those of the list of groups, and would be mistaken for the groups'. */
+    private static List<String> hostRow(MemberReport report) {
+        Member host = report.member();
+        GroupCounts groups = report.groups();
+        List<String> row = new ArrayList<>(List.of(Long.toUnsignedString(host.id()), host.address(), hostRole(host)));
+        for (int count :
+                List.of(groups.groups(), groups.leading(), groups.leaderless(), groups.behind(), groups.stopped())) {
+            row.add(groups.isKnown() ? String.valueOf(count) : "-");
+        }
+        row.add(report.usableBytes() < 0 ? "-" : bytes(report.usableBytes()));
+        row.add(report.versionText());
+        return row;
     }
 
     /** Pads the cells of some rows, of which the first is the head. */
@@ -94,6 +118,10 @@ final class ClusterTable {
                 report.versionText());
     }
 
+    static String hostRole(Member host) {
+        return host.role() == Member.Role.LEARNER ? "learner" : "voter";
+    }
+
     private static String role(MemberReport report) {
         if (report.isAnswered() && report.leader() == report.member().id()) {
             return "leader for " + duration(report.leaderFor());
@@ -118,13 +146,13 @@ final class ClusterTable {
                 .collect(Collectors.joining(" "));
     }
 
-    /** A number of bytes as people read it. */
+    /** A number of bytes as people read it, in the units of the settings. */
     static String bytes(long bytes) {
-        String[] units = {"B", "kB", "MB", "GB", "TB", "PB"};
+        String[] units = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
         double value = bytes;
         int unit = 0;
         while (value >= 1_000 && unit < units.length - 1) {
-            value /= 1_000;
+            value /= 1_024;
             unit++;
         }
         return String.format(Locale.ROOT, value < 10 && unit > 0 ? "%.1f %s" : "%.0f %s", value, units[unit]);

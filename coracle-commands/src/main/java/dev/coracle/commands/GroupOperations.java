@@ -1,6 +1,8 @@
 package dev.coracle.commands;
 
+import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,11 @@ final class GroupOperations {
             return Work.run(spec, () -> {
                 try (HostClient hosts = cluster.openHosts()) {
                     return run(hosts, spec.commandLine().getOut());
+                } catch (CommandFailedException e) {
+                    throw String.valueOf(e.getMessage()).contains("the caller expects a RaftHost")
+                            ? new CommandFailedException(
+                                    "these are single members, which have no groups: see `cluster status`")
+                            : e;
                 }
             });
         }
@@ -42,9 +49,15 @@ final class GroupOperations {
         abstract int run(HostClient hosts, PrintWriter out);
     }
 
-    @Command(name = "groups", description = "Prints the hosts and their 50 worst groups, or the replicas of one group.")
+    @Command(
+            name = "groups",
+            aliases = "shards",
+            description = "Prints the hosts and their 50 worst groups, or the replicas of one group.")
     static final class Groups extends Operation {
-        @Parameters(paramLabel = "NAME", arity = "0..1", description = "A group, or a shard such as carts/7.")
+        @Parameters(
+                paramLabel = "NAME",
+                arity = "0..1",
+                description = "A group, a shard such as carts/7, or a set of shards.")
         private @Nullable String name;
 
         @Option(names = "--json", description = "Prints a JSON object.")
@@ -53,10 +66,11 @@ final class GroupOperations {
         @Override
         int run(HostClient hosts, PrintWriter out) {
             GroupSurvey survey = GroupSurvey.ask(hosts, name);
+            String single = name == null || survey.replicas(name).isEmpty() ? null : name;
             if (json) {
-                out.println(GroupTable.json(survey, name));
+                out.println(GroupTable.json(survey, single));
             } else {
-                GroupTable.lines(survey, name).forEach(out::println);
+                GroupTable.lines(survey, single).forEach(out::println);
             }
             return survey.problems().isEmpty() ? 0 : 1;
         }
@@ -68,6 +82,31 @@ final class GroupOperations {
         int run(HostClient hosts, PrintWriter out) {
             out.println("leaders moved: " + RunningCluster.await(hosts.balanceLeaders()));
             return 0;
+        }
+    }
+
+    @Command(
+            name = "restart",
+            description = "Starts the stopped replicas of a host again, each with a new state machine.")
+    static final class Restart extends ClusterOperations.Operation {
+        @Parameters(
+                paramLabel = "ID",
+                converter = IdConverter.class,
+                description = "The host's id, as status prints it.")
+        private long id;
+
+        @Mixin
+        private GroupChoice groups;
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            RunningCluster.requireHosts(client, "restart");
+            RunningCluster.member(client, id);
+            return groups.forEach(cluster, out, (hosts, group) -> {
+                RunningCluster.await(hosts.restart(group, id));
+                out.println(group + ": runs on " + ClusterTable.name(id));
+                return true;
+            });
         }
     }
 }

@@ -27,6 +27,10 @@ final class GroupSurvey {
             return status.voters().contains(host.id());
         }
 
+        String says(String text) {
+            return ClusterTable.name(host.id()) + ": " + text;
+        }
+
         /** A learner may have no replica, and then reports it as starting. */
         boolean isMissing() {
             return status.state() == GroupStatus.State.STOPPED
@@ -46,7 +50,7 @@ final class GroupSurvey {
     /**
      * Asks all hosts at once.
      *
-     * @param name the only group of interest; null for all
+     * @param name the only group or set of shards of interest; null for all
      */
     static GroupSurvey ask(HostClient client, @Nullable String name) {
         GroupSurvey survey = new GroupSurvey(RunningCluster.await(client.members()));
@@ -54,7 +58,7 @@ final class GroupSurvey {
         survey.hosts.forEach(host -> calls.put(host, client.status(host)));
         calls.forEach((host, call) -> {
             try {
-                survey.add(host, RunningCluster.await(call), name);
+                survey.add(host, RunningCluster.await(call));
             } catch (CommandFailedException e) {
                 survey.silences.add(ClusterTable.name(host.id()) + " gives no status: " + e.getMessage());
             }
@@ -62,20 +66,16 @@ final class GroupSurvey {
         if (survey.answers.isEmpty()) {
             throw new CommandFailedException(GroupTable.visible(String.join("; ", survey.silences)));
         }
-        if (name != null && survey.replicas.isEmpty()) {
-            throw new CommandFailedException("there is no group \"" + GroupTable.visible(name)
-                    + "\"; the name of a shard ends with its number, as in carts/7");
+        if (name != null) {
+            survey.replicas.keySet().retainAll(GroupChoice.matching(survey.replicas.keySet(), List.of(name)));
         }
         return survey;
     }
 
-    void add(Member host, HostStatus status, @Nullable String name) {
+    void add(Member host, HostStatus status) {
         answers.put(host, status);
         for (GroupStatus group : status.groups()) {
-            if (name == null || name.equals(group.name())) {
-                replicas.computeIfAbsent(group.name(), absent -> new ArrayList<>())
-                        .add(new Replica(host, group));
-            }
+            replicas.computeIfAbsent(group.name(), absent -> new ArrayList<>()).add(new Replica(host, group));
         }
     }
 
@@ -93,7 +93,7 @@ final class GroupSurvey {
         return replicas.getOrDefault(name, List.of());
     }
 
-    /** Each group as its leader sees it, but with the state and the problem of a replica that does not run. */
+    /** Each group as its leader sees it, but with the problems, warnings and delays of the other replicas too. */
     List<GroupStatus> groups() {
         return replicas.values().stream().map(this::merge).toList();
     }
@@ -124,7 +124,15 @@ final class GroupSurvey {
                 best.voters(),
                 best.toleratedFailures(),
                 missing.map(replica -> ClusterTable.name(replica.host.id()) + ": "
-                        + replica.status.problem().orElse("")));
+                        + replica.status.problem().orElse("")),
+                replicas.stream()
+                        .flatMap(replica -> replica.status.warnings().stream().map(replica::says))
+                        .toList(),
+                replicas.stream()
+                        .filter(replica -> !replica.status.unreadyReason().isEmpty() && replica.status.leader() != 0)
+                        .map(replica -> replica.says(replica.status.unreadyReason()))
+                        .findFirst()
+                        .orElse(""));
     }
 
     /**
@@ -151,6 +159,11 @@ final class GroupSurvey {
         addCount(
                 "groups with a replica that does not run",
                 group -> group.problem().isPresent(),
+                problems);
+        addCount("groups with a warning", group -> !group.warnings().isEmpty(), problems);
+        addCount(
+                "groups with a replica that is not ready",
+                group -> !group.unreadyReason().isEmpty(),
                 problems);
         List<Long> voting = hosts.stream()
                 .filter(host -> host.role() != Member.Role.LEARNER)

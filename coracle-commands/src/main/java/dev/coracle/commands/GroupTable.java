@@ -7,10 +7,14 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Formats a {@link GroupSurvey}, as tables or as JSON. */
@@ -33,26 +37,38 @@ final class GroupTable {
                 "COMMIT",
                 "BEHIND",
                 "VOTERS",
-                "TOLERATES",
-                "PROBLEM"));
+                "TOLERATES"));
+        Set<String> details = new LinkedHashSet<>();
         if (name == null) {
             lines.addAll(hosts(survey));
             lines.add("");
             int count = survey.groups().size();
             lines.add("groups: " + count + (count > WORST ? "; the " + WORST + " worst are" : ""));
-            worst(survey).forEach(group -> rows.add(row(group.name(), group)));
+            for (GroupStatus group : worst(survey)) {
+                rows.add(row(group.name(), group));
+                details(group).forEach(text -> details.add(group.name() + ", " + text));
+            }
         } else {
-            survey.replicas(name)
-                    .forEach(replica ->
-                            rows.add(row(String.valueOf(replica.host().id()), replica.status())));
+            for (GroupSurvey.Replica replica : survey.replicas(name)) {
+                rows.add(row(String.valueOf(replica.host().id()), replica.status()));
+                details(replica.status()).forEach(text -> details.add(replica.says(text)));
+            }
         }
         lines.addAll(ClusterTable.align(rows));
-        List<String> problems = survey.problems();
-        if (!problems.isEmpty()) {
-            lines.add("");
-            lines.addAll(problems);
+        for (Collection<String> paragraph : List.of(details, survey.problems())) {
+            if (!paragraph.isEmpty()) {
+                lines.add("");
+                lines.addAll(paragraph);
+            }
         }
         return lines.stream().map(GroupTable::visible).toList();
+    }
+
+    /** The texts that are too long for a table. */
+    private static Stream<String> details(GroupStatus group) {
+        return Stream.of(group.problem().stream(), group.warnings().stream(), Stream.of(group.unreadyReason()))
+                .flatMap(texts -> texts)
+                .filter(text -> !text.isEmpty());
     }
 
     private static List<GroupStatus> worst(GroupSurvey survey) {
@@ -66,11 +82,11 @@ final class GroupTable {
             HostStatus status = survey.answer(host);
             rows.add(
                     status == null
-                            ? cells(host.id(), host.address(), word(host.role()), "gives no status")
+                            ? cells(host.id(), host.address(), ClusterTable.hostRole(host), "gives no status")
                             : cells(
                                     host.id(),
                                     host.address(),
-                                    word(host.role()),
+                                    ClusterTable.hostRole(host),
                                     status.leading(),
                                     status.leaderless(),
                                     status.stopped(),
@@ -89,8 +105,7 @@ final class GroupTable {
                 group.commit(),
                 Math.max(0, group.commit() - group.applied()),
                 group.voters().size(),
-                group.toleratedFailures() < 0 ? "-" : String.valueOf(group.toleratedFailures()),
-                group.problem().orElse(""));
+                group.toleratedFailures() < 0 ? "-" : String.valueOf(group.toleratedFailures()));
     }
 
     private static List<String> cells(Object... values) {
@@ -138,6 +153,8 @@ final class GroupTable {
                 .putArray("voters");
         group.voters().forEach(voter -> voters.add(voter.toString()));
         group.problem().ifPresent(problem -> json.put("problem", problem));
+        group.warnings()
+                .forEach(json.put("unreadyReason", group.unreadyReason()).putArray("warnings")::add);
     }
 
     private static String word(Enum<?> value) {

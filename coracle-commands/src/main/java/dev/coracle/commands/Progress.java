@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 /** A stream that tells now and then how much has gone through it. */
 final class Progress extends FilterOutputStream {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final int MEGABYTE = 1_000_000;
 
     private final PrintWriter listener;
     private long written;
@@ -40,7 +39,7 @@ final class Progress extends FilterOutputStream {
         written += length;
         if (System.nanoTime() - toldNanos >= PAUSE_NANOS) {
             toldNanos = System.nanoTime();
-            listener.println("coracle: " + written / MEGABYTE + " MB so far");
+            listener.println("coracle: " + ClusterTable.bytes(written) + " so far");
         }
     }
 }

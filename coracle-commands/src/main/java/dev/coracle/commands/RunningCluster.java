@@ -47,7 +47,7 @@ final class RunningCluster {
 
     HostClient openHosts() throws IOException {
         try {
-            return client.openHosts(addresses);
+            return client.hostBuilder(addresses).open();
         } catch (IllegalArgumentException e) {
             throw namingTheOption(e);
         }
@@ -63,12 +63,11 @@ final class RunningCluster {
         return cluster.kind().map(ClusterKind::toString).orElse("").equals("host");
     }
 
-    /** Refuses a command that on hosts would reach only the list of groups, and none of the application's data. */
-    static void refuseHosts(ClusterClient cluster, String method) {
+    /** Refuses a command or an option that only hosts know. */
+    static void requireHosts(ClusterClient cluster, String what) {
         await(cluster.members());
-        if (areHosts(cluster)) {
-            throw new CommandFailedException("these are hosts, and each of their groups has a state of its own: call "
-                    + method + "() on a group's RaftHost.replica");
+        if (!areHosts(cluster)) {
+            throw new CommandFailedException(what + " is for hosts with many groups, and these are single members");
         }
     }
 

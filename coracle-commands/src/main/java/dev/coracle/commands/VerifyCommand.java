@@ -2,9 +2,12 @@ package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.Verification;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The command {@code cluster verify}. */
@@ -19,28 +22,45 @@ final class VerifyCommand extends ClusterOperations.Operation {
             paramLabel = "DURATION",
             converter = DurationConverter.class,
             defaultValue = "10m",
-            description = "How long the members may take to write their states (default: ${DEFAULT-VALUE}).")
+            description =
+                    "How long the members may take to write their states, for each group (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
+    @Mixin
+    private GroupChoice groups;
+
     @Override
-    int run(ClusterClient client, PrintWriter out) {
+    int run(ClusterClient client, PrintWriter out) throws IOException {
         if (timeout.toSeconds() < 1) {
             throw new IllegalArgumentException("--timeout: " + timeout.toMillis() + "ms must be at least 1s");
         }
-        RunningCluster.refuseHosts(client, "verify");
-        Verification result = RunningCluster.await(client.verify(timeout));
-        result.digests().forEach((id, digest) -> out.println(ClusterTable.name(id) + "  " + digest));
+        if (groups.appliesTo(client)) {
+            return groups.forEach(cluster, out, (hosts, group) -> {
+                Verification result = RunningCluster.await(hosts.verify(group, timeout));
+                // The digests of hundreds of groups that agree would hide the one that does not.
+                boolean brief = result.problems().isEmpty();
+                return report(result, brief, line -> out.println(group + ": " + GroupTable.visible(line)));
+            });
+        }
+        return report(RunningCluster.await(client.verify(timeout)), false, out::println) ? 0 : 1;
+    }
+
+    /** Returns whether all members agree. */
+    private static boolean report(Verification result, boolean brief, Consumer<String> out) {
+        if (!brief) {
+            result.digests().forEach((id, digest) -> out.accept(ClusterTable.name(id) + "  " + digest));
+        }
         if (!result.problems().isEmpty()) {
-            result.problems().forEach(out::println);
+            result.problems().forEach(out);
             if (result.pinningChecked() && !result.differing().isEmpty()) {
-                out.println("commands were applied meanwhile: if the members agree when idle, the state is not pinned");
+                out.accept("commands were applied meanwhile: if the members agree when idle, the state is not pinned");
             }
-            return 1;
+            return false;
         }
-        out.println("all members agree at index " + result.index());
-        if (!result.pinningChecked() && result.digests().size() > 1) {
-            out.println("no command was applied meanwhile: repeat under load to check that snapshots are pinned");
+        out.accept("all members agree at index " + result.index());
+        if (!brief && !result.pinningChecked() && result.digests().size() > 1) {
+            out.accept("no command was applied meanwhile: repeat under load to check that snapshots are pinned");
         }
-        return 0;
+        return true;
     }
 }

@@ -21,7 +21,7 @@ class GroupSurveyTest {
     private void reports(int host, long leader, Long... voters) {
         GroupStatus group = new GroupStatus(
                 "carts", "sum", 77, GroupStatus.State.RUNNING, leader, 5, 9, 9, List.of(voters), -1, Optional.empty());
-        survey.add(HOSTS.get(host - 1), new HostStatus(host, HOSTS, List.of(group)), null);
+        survey.add(HOSTS.get(host - 1), new HostStatus(host, HOSTS, List.of(group)));
     }
 
     @Test

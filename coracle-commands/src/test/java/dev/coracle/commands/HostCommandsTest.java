@@ -89,6 +89,31 @@ class HostCommandsTest {
     }
 
     @Test
+    void aBackupLeavesOutAGroupThatHasStopped(@TempDir Path root) throws Exception {
+        Path directory = root.resolve("host");
+        try (RaftHost host = builder(directory).group("audit", ORDERS).start()) {
+            host.awaitLeaders(Duration.ofSeconds(30)).join();
+            host.replica("audit").orElseThrow().close();
+            String at = "--at=" + host.raftAddress();
+            assertThat(run("cluster", "backup", at, root + "/running")).isEqualTo(1);
+            assertThat(output).contains("--without");
+            assertThat(run("cluster", "backup", at, "--without=audit", root + "/running"))
+                    .as(output)
+                    .isZero();
+        }
+        assertThat(run("cluster", "backup", "--from=" + directory, "--without=carts", root + "/stopped"))
+                .as(output)
+                .isZero();
+        for (String file : List.of("running", "stopped")) {
+            assertThat(run("cluster", "restore", "--data-dir=" + root + "/from-" + file, root + "/" + file))
+                    .as(output)
+                    .isZero();
+        }
+        assertThat(Inspector.groupDirectories(root.resolve("from-running"))).containsOnlyKeys("carts/0", "carts/1");
+        assertThat(Inspector.groupDirectories(root.resolve("from-stopped"))).containsOnlyKeys("audit");
+    }
+
+    @Test
     @Tag("long")
     void aHostIsRemovedWithAllItsGroups(@TempDir Path root) throws Exception {
         try (RaftHost first = start(root.resolve("first"));

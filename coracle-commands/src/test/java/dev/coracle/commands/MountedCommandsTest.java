@@ -95,17 +95,20 @@ class MountedCommandsTest {
             String at = "--at=" + host.raftAddress();
             assertThat(run("cluster", "groups", at)).isEqualTo(1);
             assertThat(output)
-                    .containsPattern("leader +51 +0 +1 +\\d+")
-                    .containsPattern("PROBLEM\\Rshop/51 +orders +stopped +none")
+                    .containsPattern("voter +51 +0 +1 +\\d+")
+                    .containsPattern("TOLERATES\\Rshop/51 +orders +stopped +none")
                     .contains("groups: 52; the 50 worst", "a replica that does not run: 1", "no\\u001b[2J")
                     .doesNotContain("\u001b");
-            assertThat(output.lines().filter(line -> line.startsWith("shop/"))).hasSize(50);
+            assertThat(output.lines().filter(line -> line.matches("shop/\\d+ .*")))
+                    .hasSize(50);
             assertThat(run("cluster", "groups", "shop/7", at)).isZero();
             assertThat(output).containsPattern("1 +orders +running +1 ");
             assertThat(run("cluster", "groups", "shop/7", "--json", at)).isZero();
             assertThat(output).contains("\"replicas\":[{\"host\":\"1\",\"name\":\"shop/7\"");
             assertThat(run("cluster", "groups", "shop", at)).isEqualTo(1);
-            assertThat(output).contains("there is no group \"shop\"");
+            assertThat(output).contains("groups: 52");
+            assertThat(run("cluster", "shards", "shop/52", at)).isEqualTo(1);
+            assertThat(output).contains("there is no group \"shop/52\"; the groups are shop/0 to shop/51");
             assertThat(run("cluster", "groups", "--at=nowhere")).isEqualTo(2);
             assertThat(output).startsWith("--at: ");
             assertThat(run("cluster", "balance", at)).as(() -> output).isZero();
@@ -116,10 +119,25 @@ class MountedCommandsTest {
             assertThat(run("cluster", "add", at)).isZero();
             assertThat(output).contains("the same groups").doesNotContain("memstore");
             assertThat(run("cluster", "transfer", "1", at)).isZero();
-            assertThat(run("cluster", "verify", at)).isEqualTo(1);
-            assertThat(output).contains("these are hosts");
+            assertThat(run("cluster", "transfer", "1", "--group=shop/7", at)).isZero();
+            assertThat(run("cluster", "verify", "--group=shop/7,shop/8", at))
+                    .as(() -> output)
+                    .isZero();
+            assertThat(output).contains("shop/7: all members agree", "shop/8: all members agree");
             assertThat(run("cluster", "snapshot", "1", at)).isEqualTo(1);
-            assertThat(output).contains("these are hosts");
+            assertThat(output)
+                    .contains(
+                            "shop/51: the replica of \"shop/51\" on node 1 does not run",
+                            "shop/9: node 1 has a snapshot");
+            assertThat(run("cluster", "restart", "1", "--group=shop/51", at)).isEqualTo(1);
+            assertThat(output).contains("cannot be created").doesNotContain("\u001b");
+            assertThat(run("cluster", "can-stop", "1", at)).as(() -> output).isZero();
+            assertThat(output).contains("node 1 may stop now", "has only one voter", "more groups");
+            assertThat(run("cluster", "can-stop", "1", "--new-volume", "--json", at))
+                    .isEqualTo(1);
+            assertThat(output).contains("\"canStop\":false", "its last copy on node 1");
+            assertThat(run("cluster", "remove", host.raftAddress(), at)).isEqualTo(2);
+            assertThat(output).contains("is no id");
         }
     }
 
@@ -127,7 +145,10 @@ class MountedCommandsTest {
     void aSingleMemberHasNoGroups(@TempDir Path directory) throws Exception {
         try (var member = member(directory).start()) {
             assertThat(run("cluster", "groups", "--at=" + member.raftAddress())).isEqualTo(1);
-            assertThat(output).contains("RaftHost");
+            assertThat(output).contains("single members, which have no groups");
+            assertThat(run("cluster", "snapshot", "1", "--group=carts", "--at=" + member.raftAddress()))
+                    .isEqualTo(1);
+            assertThat(output).contains("--group is for hosts");
         }
     }
 
@@ -141,7 +162,7 @@ class MountedCommandsTest {
             leader.propose("a table").join();
             leader.snapshot().join();
             try (var learner = member(two).start()) {
-                awaitStatus(at, "(?s).*node 2 receives the snapshot at \\d+ from node 1: [\\d.]+ [kM]B of 20 MB.*");
+                awaitStatus(at, "(?s).*node 2 receives the snapshot at \\d+ from node 1: [\\d.]+ [KM]iB of 19 MiB.*");
                 run("cluster", "status", "--json", at);
                 assertThat(output)
                         .containsPattern("\"receiver\":\"2\",\"index\":\\d+,\"sentBytes\":\\d+,\"totalBytes\":20000");

@@ -135,7 +135,11 @@ public final class LocksCommand implements Callable<Integer> {
         if (json) {
             out().println(LockReport.json(locks, cursor != null));
         } else if (locks.isEmpty()) {
-            out().println(name == null ? "No lock is held." : LockReport.text(name) + " is free.");
+            out().println(
+                            name == null
+                                    ? "No lock is held."
+                                    : LockReport.text(name) + " is free."
+                                            + (name.equals("list") ? " To list all locks, give no name." : ""));
         } else {
             LockReport.table(locks, Instant.now()).forEach(out()::println);
         }

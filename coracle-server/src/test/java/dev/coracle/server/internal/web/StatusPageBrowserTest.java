@@ -114,7 +114,7 @@ class StatusPageBrowserTest {
         browser.awaitText(".holders", "token " + first.token() + ", since ");
         browser.awaitText(".waiters", "web-2");
         assertThat(browser.text("#locks tbody")).contains("<img src=x>é/\\u000a", "<i>web-1</i>");
-        assertThat(browser.text("#size")).contains("of 134.2 MB");
+        assertThat(browser.text("#size")).contains("of 128 MiB");
 
         // Behind web-2 waits a client that says as little of itself as etcd's do.
         long lease = holder.keys().grant(Duration.ofHours(1)).join().id();

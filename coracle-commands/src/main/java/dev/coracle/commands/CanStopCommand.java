@@ -1,0 +1,86 @@
+package dev.coracle.commands;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.coracle.ClusterClient;
+import dev.coracle.StopCheck;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code cluster can-stop}. */
+@Command(
+        name = "can-stop",
+        description = "Tells whether every group keeps a majority that can commit without a member or host.",
+        exitCodeListHeading = "%nExit status:%n",
+        exitCodeList = {"0:it may stop", "1:it may not: the text says why", "2:wrong arguments"})
+final class CanStopCommand extends ClusterOperations.Operation {
+    private static final int MAX_LINES = 20;
+    private static final long PAUSE_MILLIS = 500;
+
+    @Parameters(paramLabel = "ID", converter = IdConverter.class, description = "The member's id, as status prints it.")
+    private long id;
+
+    @Option(names = "--new-volume", description = "Asks whether it may lose its data too.")
+    private boolean newVolume;
+
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Asks again for so long, until it may stop.")
+    private Duration patience = Duration.ZERO;
+
+    @Option(names = "--json", description = "Prints a JSON object.")
+    private boolean json;
+
+    @Override
+    int run(ClusterClient client, PrintWriter out) {
+        long beganNanos = System.nanoTime();
+        RunningCluster.member(client, id);
+        StopCheck check = RunningCluster.await(client.canStop(id));
+        while (!refusals(check).isEmpty()
+                && patience.compareTo(Duration.ofNanos(System.nanoTime() - beganNanos)) > 0
+                && pause()) {
+            check = RunningCluster.await(client.canStop(id));
+        }
+        List<String> refusals = refusals(check);
+        if (json) {
+            ObjectNode object = new ObjectMapper().createObjectNode().put("canStop", refusals.isEmpty());
+            refusals.forEach(object.putArray("refusals")::add);
+            check.remarks().forEach(object.putArray("remarks")::add);
+            out.println(object);
+        } else {
+            out.println(ClusterTable.name(id) + (refusals.isEmpty() ? " may" : " must not")
+                    + (newVolume ? " get a new volume" : " stop") + " now");
+            print(refusals, "", out);
+            print(check.remarks(), "note: ", out);
+        }
+        return refusals.isEmpty() ? 0 : 1;
+    }
+
+    private List<String> refusals(StopCheck check) {
+        return newVolume ? check.newVolumeRefusals() : check.restartRefusals();
+    }
+
+    private static void print(List<String> lines, String prefix, PrintWriter out) {
+        lines.stream().limit(MAX_LINES).forEach(line -> out.println(prefix + GroupTable.visible(line)));
+        if (lines.size() > MAX_LINES) {
+            out.println(prefix + "and " + (lines.size() - MAX_LINES) + " more groups, which --json lists");
+        }
+    }
+
+    private static boolean pause() {
+        try {
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+}

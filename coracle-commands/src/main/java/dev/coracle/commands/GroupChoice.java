@@ -1,0 +1,94 @@
+package dev.coracle.commands;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.GroupStatus;
+import dev.coracle.HostClient;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Option;
+
+/** The option that restricts a command to some groups of hosts. */
+final class GroupChoice {
+    /** What a command does with one group. It throws {@link CommandFailedException} if that fails. */
+    interface Action {
+        /** Returns whether all is well. */
+        boolean run(HostClient hosts, String group);
+    }
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            split = ",",
+            description = "On hosts: only this group, shard or set of shards.")
+    private List<String> names = List.of();
+
+    boolean isGiven() {
+        return !names.isEmpty();
+    }
+
+    /** Whether the members are hosts. Refuses the option otherwise. */
+    boolean appliesTo(ClusterClient client) {
+        if (isGiven()) {
+            RunningCluster.requireHosts(client, "--group");
+        }
+        RunningCluster.await(client.members());
+        return RunningCluster.areHosts(client);
+    }
+
+    /** Acts on the chosen groups, or on all, one after the other. One that fails keeps no other from its turn. */
+    int forEach(RunningCluster cluster, PrintWriter out, Action action) throws IOException {
+        try (HostClient hosts = cluster.openHosts()) {
+            List<String> all = existing(hosts);
+            boolean well = true;
+            for (String group : isGiven() ? matching(all, names) : all) {
+                try {
+                    well &= action.run(hosts, group);
+                } catch (CommandFailedException e) {
+                    out.println(GroupTable.visible(group + ": " + e.getMessage()));
+                    well = false;
+                }
+            }
+            return well ? 0 : 1;
+        }
+    }
+
+    /** The names of the groups that have been created. */
+    static List<String> existing(HostClient hosts) {
+        return RunningCluster.await(hosts.status()).groups().stream()
+                .filter(group -> group.clusterId() != 0)
+                .map(GroupStatus::name)
+                .toList();
+    }
+
+    /** The groups that some names stand for. The name of a set stands for all its shards. */
+    static List<String> matching(Collection<String> groups, List<String> names) {
+        for (String name : names) {
+            if (groups.stream().noneMatch(group -> isMeant(group, name))) {
+                throw new CommandFailedException(
+                        GroupTable.visible("there is no group \"" + name + "\"; the groups are " + describe(groups)));
+            }
+        }
+        return groups.stream()
+                .filter(group -> names.stream().anyMatch(name -> isMeant(group, name)))
+                .toList();
+    }
+
+    private static boolean isMeant(String group, String name) {
+        return group.equals(name) || group.startsWith(name + "/");
+    }
+
+    private static String describe(Collection<String> groups) {
+        Map<String, Long> sizes = new TreeMap<>(groups.stream()
+                .collect(Collectors.groupingBy(group -> group.split("/", -1)[0], Collectors.counting())));
+        return sizes.entrySet().stream()
+                .map(set -> groups.contains(set.getKey())
+                        ? set.getKey()
+                        : set.getKey() + "/0 to " + set.getKey() + "/" + (set.getValue() - 1))
+                .collect(Collectors.joining(", "));
+    }
+}
