@@ -111,3 +111,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Groups of type {{ $labels.type }} know no leader on {{ $labels.instance }}. Run `coracle cluster groups`."
+      - alert: CoracleGroupsNotLed
+        # Also finds a group whose replicas have all stopped.
+        expr: sum by (job, type) (coracle_groups_leading) < max by (job, type) (coracle_groups)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No host of {{ $labels.job }} leads some groups of type {{ $labels.type }}. Run `coracle cluster groups`."
+      - alert: CoracleReplicasBehind
+        expr: coracle_groups_behind > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas of type {{ $labels.type }} on {{ $labels.instance }} have not caught up, or do not vote. Stop no other host."
+      - alert: CoracleReplicasWarn
+        expr: coracle_groups_warning > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas of type {{ $labels.type }} have warnings on {{ $labels.instance }}. Run `coracle cluster groups`."

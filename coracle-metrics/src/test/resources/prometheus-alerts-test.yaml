@@ -157,3 +157,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoracleReplicasStopped",instance="a"}', value: 1}
           - {labels: '{alertname="CoracleGroupsWithoutLeader",instance="b"}', value: 1}
+
+  - name: no host leads a group, one replica stays behind, and another warns
+    interval: 1m
+    input_series:
+      - {series: 'coracle_groups{job="c",instance="a",type="cart"}', values: 4+0x20}
+      - {series: 'coracle_groups{job="c",instance="b",type="cart"}', values: 4+0x20}
+      - {series: 'coracle_groups_leading{job="c",instance="a",type="cart"}', values: 2+0x20}
+      - {series: 'coracle_groups_leading{job="c",instance="b",type="cart"}', values: 2 1 1 1 2+0x16}
+      - {series: 'coracle_groups_behind{job="c",instance="a",type="cart"}', values: 1+0x20}
+      - {series: 'coracle_groups_warning{job="c",instance="b",type="cart"}', values: 1+0x20}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleGroupsNotLed"}', value: 1}
+      - eval_time: 16m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleReplicasBehind",instance="a"}', value: 1}
+          - {labels: '{alertname="CoracleReplicasWarn",instance="b"}', value: 1}

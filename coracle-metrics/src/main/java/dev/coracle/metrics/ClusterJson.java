@@ -33,7 +33,8 @@ final class ClusterJson {
         return "{\"self\":" + quoted(Long.toUnsignedString(self))
                 + ",\"cluster\":" + quoted(cluster)
                 + ",\"readOnly\":" + readOnly
-                + ",\"verdict\":" + verdict(host == null ? health.verdict() : GroupsJson.judge(health.verdict(), host))
+                + ",\"verdict\":"
+                + verdict(host == null ? health.verdict() : GroupsJson.judge(health.verdict(), reports, host))
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterJson::transfer)
@@ -67,6 +68,7 @@ final class ClusterJson {
                 + ",\"applied\":" + report.applied()
                 + ",\"last\":" + report.lastIndex()
                 + ",\"snapshot\":" + report.snapshotIndex()
+                + ",\"groups\":" + GroupsJson.counts(report.groups())
                 + ",\"usableBytes\":" + report.usableBytes() + "}";
     }
 

@@ -4,9 +4,10 @@ import static dev.coracle.metrics.ClusterJson.array;
 import static dev.coracle.metrics.ClusterJson.quoted;
 import static dev.coracle.metrics.ClusterJson.word;
 
+import dev.coracle.GroupCounts;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
-import dev.coracle.Member;
+import dev.coracle.MemberReport;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,17 +36,32 @@ final class GroupsJson {
                 + ",\"applied\":" + group.applied()
                 + ",\"voters\":" + array(group.voters(), voter -> quoted(voter.toString()))
                 + ",\"toleratedFailures\":" + group.toleratedFailures()
+                + ",\"warnings\":" + array(group.warnings(), ClusterJson::quoted)
+                + ",\"unreadyReason\":" + quoted(group.unreadyReason())
                 + ",\"problem\":" + quoted(group.problem().orElse("")) + "}";
     }
 
-    /** Adds what is wrong with the groups to the verdict on the hosts, which already lists stopped replicas. */
-    static ClusterHealth.Verdict judge(ClusterHealth.Verdict hosts, HostStatus host) {
+    static String counts(GroupCounts counts) {
+        return counts.isKnown()
+                ? "{\"count\":" + counts.groups()
+                        + ",\"leading\":" + counts.leading()
+                        + ",\"leaderless\":" + counts.leaderless()
+                        + ",\"stopped\":" + counts.stopped()
+                        + ",\"behind\":" + counts.behind() + "}"
+                : "null";
+    }
+
+    /** Adds what is wrong with the groups to the verdict on the hosts, which already lists the warnings about their replicas. */
+    static ClusterHealth.Verdict judge(ClusterHealth.Verdict hosts, List<MemberReport> reports, HostStatus host) {
         List<String> problems = new ArrayList<>(hosts.problems());
-        // A learner may have no replicas, and then reports them as starting.
-        boolean votes = host.hosts().stream()
-                .anyMatch(member -> member.id() == host.id() && member.role() != Member.Role.LEARNER);
-        if (votes && host.leaderless() > 0) {
-            problems.add("groups without a leader: " + host.leaderless());
+        int unserved = GroupCounts.unserved(reports);
+        if (unserved > 0 && hosts.severity() != Severity.CRITICAL) {
+            String headline = unserved == 1 ? "A group does not serve" : unserved + " groups do not serve";
+            return new ClusterHealth.Verdict(
+                    Severity.CRITICAL,
+                    headline,
+                    "Requests to such a group fail until a replica leads it and works.",
+                    problems);
         }
         long atRisk = host.groups().stream()
                 .filter(group ->

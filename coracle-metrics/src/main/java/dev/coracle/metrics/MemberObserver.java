@@ -164,10 +164,15 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onPeerSilent(long peer, boolean silent) {
-        // A silent replica says nothing about its host, whose state the page learns from the reports.
+        // A silent replica says nothing about its host.
         if (!onHost) {
             memberEvents.observed(peer, silent);
         }
+    }
+
+    @Override
+    public void onHostSilent(long host, boolean silent) {
+        memberEvents.observed(host, silent);
     }
 
     @Override

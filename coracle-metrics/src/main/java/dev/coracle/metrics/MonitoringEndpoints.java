@@ -80,8 +80,8 @@ public final class MonitoringEndpoints {
     }
 
     /**
-     * Endpoints of a host, which is live and ready as a member of the cluster of hosts. A stopped replica changes neither, because
-     * the other groups still serve.
+     * Endpoints of a host, which is ready as {@link RaftHost#memberStatus} says: after a start, when its replicas have caught up and
+     * vote. A stopped replica changes neither probe, because the other groups still serve.
      *
      * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
      */

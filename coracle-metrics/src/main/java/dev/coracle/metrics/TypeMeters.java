@@ -34,7 +34,18 @@ final class TypeMeters {
             new Count(
                     "coracle.groups.leaderless",
                     "Replicas that are starting, know no leader or do not answer.",
-                    group -> !group.stopped && (group.now == null || group.now.leader() == 0)),
+                    group -> !group.stopped && (group.now == null || !hearsLeader(group.now))),
+            new Count(
+                    "coracle.groups.behind",
+                    "Replicas that know a leader, but are not ready or do not vote yet.",
+                    group -> group.now != null
+                            && hearsLeader(group.now)
+                            && !(group.now.isReady()
+                                    && group.now.configuration().voters().contains(group.now.id()))),
+            new Count(
+                    "coracle.groups.warning",
+                    "Replicas that have a warning. The status page and `coracle cluster groups` show its text.",
+                    group -> group.now != null && !group.now.warnings().isEmpty()),
             new Count(
                     "coracle.groups.stopped",
                     "Replicas that have stopped. The status page and the host's log say why.",
@@ -87,6 +98,11 @@ final class TypeMeters {
     TypeMeters(RaftHost host, Tags tags) {
         this.host = host;
         this.tags = tags;
+    }
+
+    /** A replica that does not vote goes on naming its last leader, and only its reason says that it hears none. */
+    private static boolean hearsLeader(RaftStatus replica) {
+        return replica.leader() != 0 && !replica.activity().unreadyReason().startsWith("it knows no leader");
     }
 
     /** Registers the meters of the types that the host knows now, which include all that it can run. */

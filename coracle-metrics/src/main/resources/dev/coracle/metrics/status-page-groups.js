@@ -33,6 +33,8 @@ function groupCondition(group) {
   if (group.state === 'stopped') return ['warning', 'Stopped'];
   if (group.state === 'starting') return ['warning', 'Starting'];
   if (group.leader === '0') return ['critical', 'Has no leader'];
+  if (group.unreadyReason) return ['warning', 'Not ready'];
+  if (group.warnings.length) return ['warning', 'Needs attention'];
   if (group.toleratedFailures === 0 && group.voters.length > 2) return ['warning', 'Tolerates no failure'];
   return ['ok', 'Running'];
 }
@@ -44,7 +46,7 @@ function showGroup(row, group) {
   setText(find('bdi', row), visible(group.name));
   setText(find('.role', row), visible(group.type));
   setText(find('.condition', row), condition);
-  setValue(find('.summary', row), visible(group.problem));
+  setValue(find('.summary', row), visible(group.problem || group.warnings.join('. ') || group.unreadyReason));
   setText(find('.leader', row), group.leader === '0' ? '–' : `Node ${group.leader}`);
   setValue(find('.applied', row), running ? number(group.applied) : '–');
   setValue(find('.behind', row), running ? number(Math.max(0, group.commit - group.applied)) : '–');

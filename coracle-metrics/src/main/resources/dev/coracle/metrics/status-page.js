@@ -41,7 +41,7 @@ function duration(seconds) {
 }
 
 function bytes(count) {
-  const [size, unit] = [[1e9, 'GB'], [1e6, 'MB'], [1e3, 'kB']].find(([size]) => count >= size) ?? [1, 'B'];
+  const [size, unit] = [[2 ** 30, 'GiB'], [2 ** 20, 'MiB'], [1024, 'KiB']].find(([size]) => count >= size) ?? [1, 'B'];
   return `${number(count / size)} ${unit}`;
 }
 
@@ -130,7 +130,9 @@ function render() {
 }
 
 function showMember(card, member, stale) {
-  const role = member.role === 'voter' && member.severity === 'ok' ? 'follower' : member.role;
+  const ownRole = member.role === 'voter' && member.severity === 'ok' ? 'follower' : member.role;
+  // Who leads the list of groups says nothing about the groups.
+  const role = data.groups && ownRole !== 'learner' ? 'voter' : ownRole;
   const tenure = role === 'leader' && member.severity === 'ok' ? `, leads for ${duration(member.leaderForSeconds)}` : '';
   card.dataset.role = stale ? '' : role;
   card.dataset.severity = stale ? 'unknown' : member.severity;
@@ -148,15 +150,24 @@ function showMember(card, member, stale) {
   }
 
   const commit = Math.max(member.applied, ...data.members.map(each => each.commit));
-  const facts = {
+  const ofMember = {
     applied: number(member.applied),
     behind: number(commit - member.applied),
     snapshot: member.snapshot ? number(member.snapshot) : 'none',
     term: member.term,
-    disk: member.usableBytes < 0 ? '–' : bytes(member.usableBytes),
   };
+  const groups = member.groups;
+  const ofHost = {
+    leads: groups ? `${groups.leading} of ${groups.count} groups` : '–',
+    leaderless: groups ? number(groups.leaderless) : '–',
+    'catching-up': groups ? number(groups.behind) : '–',
+    stopped: groups ? number(groups.stopped) : '–',
+  };
+  const facts = {...ofMember, ...ofHost, disk: member.usableBytes < 0 ? '–' : bytes(member.usableBytes)};
   for (const [name, text] of Object.entries(facts)) {
-    setValue(find(`.${name}`, card), member.silence ? '–' : text);
+    const value = find(`.${name}`, card);
+    value.hidden = value.previousElementSibling.hidden = name in (data.groups ? ofMember : ofHost);
+    setValue(value, member.silence ? '–' : text);
   }
   setText(find('.version', card), member.versionText || '–');
 }

@@ -102,14 +102,17 @@ class HostMonitoringTest {
     }
 
     @Test
-    void aStoppedReplicaIsAWarningAndTheProbesFollowTheHost() {
+    void aGroupThatNobodyLeadsIsRedAndTheProbesFollowTheHost() {
         StatusPage page = new StatusPage(host, observer);
         MonitoringEndpoints endpoints = new MonitoringEndpoints(host, registry::scrape);
+        while (endpoints.get(MonitoringEndpoints.READY).status() != 200) {
+            Thread.onSpinWait();
+        }
         replica("carts/2").close();
 
         assertThat(page.get(StatusPage.DATA).join().body())
-                .contains("\"verdict\":{\"severity\":\"warning\"", "its replica of \\\"carts/2\\\" has stopped")
-                .contains("Groups need attention")
+                .contains("\"verdict\":{\"severity\":\"critical\"", "its replica of \\\"carts/2\\\" has stopped")
+                .contains("A group does not serve")
                 .contains("\"count\":4,\"leading\":3,\"leaderless\":0,\"stopped\":1")
                 .contains("\"worst\":[{\"name\":\"carts/2\"");
         assertThat(page.get("/groups/carts/1").join().body()).contains("\"state\":\"running\"");

@@ -196,7 +196,7 @@ class RaftMetricsTest {
                 .results()
                 .forEach(found -> asked.add(found.group().replaceFirst("_(bucket|sum)$", ""))));
         // Other tests look for those of the store and of hosts.
-        asked.removeIf(name -> name.startsWith("coracle_store_") || name.startsWith("coracle_groups_"));
+        asked.removeIf(name -> name.startsWith("coracle_store_") || name.startsWith("coracle_groups"));
         assertThat(asked).hasSizeGreaterThan(20);
         assertThat(scrape(cluster.any()).names()).containsAll(asked);
     }
