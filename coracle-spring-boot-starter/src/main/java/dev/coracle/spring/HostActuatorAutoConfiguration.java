@@ -5,6 +5,7 @@ import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.StorageObserver;
+import dev.coracle.store.Store;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
@@ -36,8 +37,11 @@ class HostActuatorAutoConfiguration {
 
     @Bean
     LivenessReporter coracleLiveness(
-            RaftHost host, ApplicationEventPublisher events, ObjectProvider<ApplicationAvailability> availability) {
-        return LivenessReporter.after(availability, host.stopped(), events);
+            RaftHost host,
+            ApplicationEventPublisher events,
+            ObjectProvider<ApplicationAvailability> availability,
+            Environment environment) {
+        return LivenessReporter.after(availability, host.stopped(), Group.APPLICATION, environment, events);
     }
 
     /** The status page, once the application exposes it. */
@@ -54,8 +58,11 @@ class HostActuatorAutoConfiguration {
                 ObjectProvider<HostObserver> observer,
                 ObjectProvider<StorePage> store,
                 Environment environment) {
+            StorePage ofStore = store.getIfAvailable();
+            // The page of a hosted store is the host's page with the locks.
+            boolean showsLocks = ofStore != null && host.groups().containsKey(Store.GROUP);
             return new StatusEndpoint(
-                    new StatusPage(host, HostObserver.of(observer)), store.getIfAvailable(), environment);
+                    showsLocks ? null : new StatusPage(host, HostObserver.of(observer)), ofStore, environment);
         }
     }
 

@@ -51,7 +51,8 @@ final class MachineGroup {
     }
 
     /**
-     * Returns the host's replica. At the first start, that waits until a majority of the hosts has created the group.
+     * Returns the host's replica. At the first start, that waits until a majority of the hosts has created the group. If the
+     * other hosts run without the state machine, it returns a stand-in, since a rolling upgrade reaches them only after this start.
      *
      * <p>Spring's shutdown hook interrupts a start only if its thread waits without a timeout. So another thread polls.
      *
@@ -72,7 +73,7 @@ final class MachineGroup {
 
     private void poll(RaftHost host, CompletableFuture<Raft<?, ?, ?>> replica, long polls) {
         try {
-            host.replica(NAME, type).ifPresent(replica::complete);
+            host.replica(NAME, type).or(() -> host.pendingReplica(NAME, type)).ifPresent(replica::complete);
             if (replica.isDone()) {
                 return;
             }

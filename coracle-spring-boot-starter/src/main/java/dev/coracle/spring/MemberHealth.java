@@ -6,6 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import dev.coracle.StopReason;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,25 +27,29 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
     private static final long PATIENCE_MILLIS = 1_000;
 
     private static final int MAX_WARNINGS = 10;
+    private static final String WARNINGS = "warnings";
 
     static MemberHealth of(Raft<?, ?, ?> raft) {
         return of(Long.toUnsignedString(raft.id()), raft.stopped(), raft::statusAsync);
     }
 
-    /** A host is up whatever its replicas do. Those that have stopped are warnings. */
+    /** The status only counts the stopped replicas, so their reasons are added to its warnings. */
     static MemberHealth of(RaftHost host) {
         MemberHealth health = of(Long.toUnsignedString(host.id()), host.stopped(), host::memberStatus);
-        List<String> warnings = groupsOf(host).stream()
+        List<String> stopped = groupsOf(host).stream()
                 .filter(group -> group.state() == GroupStatus.State.STOPPED)
                 .limit(MAX_WARNINGS)
-                .map(group -> "the replica of " + group.name() + " has stopped: "
-                        + group.problem().orElse("no reason is known"))
+                .flatMap(group -> group.problem().stream())
                 .toList();
-        if (warnings.isEmpty() || host.stopped().isDone()) {
+        if (stopped.isEmpty() || host.stopped().isDone()) {
             return health;
         }
+        List<Object> warnings = new ArrayList<>(stopped);
+        if (health.details().get(WARNINGS) instanceof List<?> others) {
+            warnings.addAll(others);
+        }
         Map<String, Object> details = new HashMap<>(health.details());
-        details.put("warnings", warnings);
+        details.put(WARNINGS, warnings);
         return new MemberHealth(health.isUp(), details);
     }
 
@@ -66,18 +71,23 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
         try {
             status = statusAsync.get().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            return down(id, "none", "it does not take part yet, or hangs");
+            return down(id, "it does not take part yet, or hangs");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return down(id, "none", "the check was interrupted");
+            return down(id, "the check was interrupted");
         }
         String leader = status.leader() == 0 ? "none" : Long.toUnsignedString(status.leader());
-        return status.isReady()
-                ? new MemberHealth(true, Map.of("id", id, "leader", leader))
-                : down(id, leader, status.activity().unreadyReason());
+        Map<String, Object> details = new HashMap<>(Map.of("id", id, "leader", leader));
+        if (!status.isReady()) {
+            details.put("reason", status.activity().unreadyReason());
+        }
+        if (!status.warnings().isEmpty()) {
+            details.put(WARNINGS, status.warnings());
+        }
+        return new MemberHealth(status.isReady(), details);
     }
 
-    private static MemberHealth down(String id, String leader, String reason) {
-        return new MemberHealth(false, Map.of("id", id, "leader", leader, "reason", reason));
+    private static MemberHealth down(String id, String reason) {
+        return new MemberHealth(false, Map.of("id", id, "leader", "none", "reason", reason));
     }
 }

@@ -40,8 +40,9 @@ class RaftActuatorAutoConfiguration {
     LivenessReporter coracleLiveness(
             Raft<?, ?, ?> raft,
             ApplicationEventPublisher events,
-            ObjectProvider<ApplicationAvailability> availability) {
-        return LivenessReporter.after(availability, raft.stopped(), events);
+            ObjectProvider<ApplicationAvailability> availability,
+            Environment environment) {
+        return LivenessReporter.after(availability, raft.stopped(), Group.APPLICATION, environment, events);
     }
 
     /** The status page, once the application exposes it. */

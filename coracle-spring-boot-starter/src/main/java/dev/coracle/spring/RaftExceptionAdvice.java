@@ -2,6 +2,10 @@ package dev.coracle.spring;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.HttpHeaders;
@@ -17,7 +21,7 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
  * Answers a web request that ended in a {@link RaftException} by a problem detail (RFC 9457) that says what the caller may
  * conclude. A handler of the application goes first.
  *
- * <p>The exception's own text is for operators and may name members and their addresses, so it is not part of the answer. The
+ * <p>The exception's own text is for operators and may name members and their addresses, so it is logged and not answered. The
  * text by which the application refused a command is for the caller.
  */
 @ControllerAdvice
@@ -25,6 +29,11 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 final class RaftExceptionAdvice {
     /** An election takes a second or two with the default settings. */
     private static final String RETRY_AFTER_SECONDS = "1";
+
+    private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** When each kind of failure was last logged. An election fails all requests at once. */
+    private final Map<RaftException.Kind, Long> loggedNanos = new EnumMap<>(RaftException.Kind.class);
 
     /**
      * Answers what a controller threw.
@@ -42,6 +51,9 @@ final class RaftExceptionAdvice {
                         && failure.getCause() instanceof CommandRefusedException refusal
                 ? ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(422), refusal.getMessage())
                 : ProblemDetail.forStatusAndDetail(status(failure.kind(), failure.certainty()), detail(failure));
+        if (!(failure.getCause() instanceof CommandRefusedException) && isTimeToLog(failure.kind())) {
+            LogFactory.getLog(RaftExceptionAdvice.class).warn("a request has failed: " + failure.getMessage());
+        }
         problem.setProperty("kind", failure.kind());
         problem.setProperty("certainty", failure.certainty());
         // Named here, or else a browser, which accepts no JSON, would get another status.
@@ -51,6 +63,16 @@ final class RaftExceptionAdvice {
             answer.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
         }
         return answer.body(problem);
+    }
+
+    private synchronized boolean isTimeToLog(RaftException.Kind kind) {
+        long nowNanos = System.nanoTime();
+        Long last = loggedNanos.get(kind);
+        if (last != null && nowNanos - last < LOG_PAUSE_NANOS) {
+            return false;
+        }
+        loggedNanos.put(kind, nowNanos);
+        return true;
     }
 
     static HttpStatus status(RaftException.Kind kind, RaftException.Certainty certainty) {

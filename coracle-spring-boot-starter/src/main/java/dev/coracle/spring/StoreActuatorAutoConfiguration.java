@@ -41,19 +41,23 @@ class StoreActuatorAutoConfiguration {
 
     @Bean
     StoreMember coracleStoreMember(Store store, ObjectProvider<RaftHost> hosts) {
-        return new StoreMember(store.member()
-                .filter(member ->
-                        hosts.stream().noneMatch(host -> host.raftAddress().equals(member.raftAddress())))
-                .orElse(null));
+        return new StoreMember(
+                store.member()
+                        .filter(member -> hosts.stream()
+                                .noneMatch(host -> host.raftAddress().equals(member.raftAddress())))
+                        .orElse(null),
+                hosts.stream().anyMatch(host -> host.groups().containsKey(Store.GROUP)));
     }
 
     @Bean
     LivenessReporter coracleStoreLiveness(
             StoreMember member,
             ApplicationEventPublisher events,
-            ObjectProvider<ApplicationAvailability> availability) {
+            ObjectProvider<ApplicationAvailability> availability,
+            Environment environment) {
         Raft<?, ?, ?> raft = member.raft();
-        return LivenessReporter.after(availability, raft == null ? null : raft.stopped(), events);
+        return LivenessReporter.after(
+                availability, raft == null ? null : raft.stopped(), Group.STORE, environment, events);
     }
 
     /** The status page, once the application exposes it. An application with its own member has the endpoint already. */

@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Raft;
+import dev.coracle.StopReason;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -153,10 +154,21 @@ class ActuatorTest {
     @Test
     void aMockedMemberLeavesLivenessAlone() {
         List<Object> events = new ArrayList<>();
-        LivenessReporter reporter = new LivenessReporter(null, events::add);
+        LivenessReporter reporter = new LivenessReporter(null, false, events::add);
         reporter.afterSingletonsInstantiated();
         reporter.onApplicationEvent(new AvailabilityChangeEvent<>(this, LivenessState.CORRECT));
         assertThat(events).isEmpty();
+    }
+
+    @Test
+    void aRemovedMemberBreaksLivenessOnlyIfItsRestartJoinsAgain() {
+        var removed =
+                CompletableFuture.completedFuture(new StopReason(StopReason.Kind.REMOVED, "it was removed", null));
+        List<Object> events = new ArrayList<>();
+        new LivenessReporter(removed, false, events::add).afterSingletonsInstantiated();
+        assertThat(events).isEmpty();
+        new LivenessReporter(removed, true, events::add).afterSingletonsInstantiated();
+        assertThat(events).hasSize(1);
     }
 
     private static void assertServesThePage(MockMvc web) throws Exception {

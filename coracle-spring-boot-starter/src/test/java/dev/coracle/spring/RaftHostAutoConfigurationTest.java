@@ -18,8 +18,12 @@ import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,6 +36,8 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 
@@ -182,7 +188,7 @@ class RaftHostAutoConfigurationTest {
                     assertThat(ActuatorTest.get(web, "/health/readiness").getStatus())
                             .isEqualTo(200);
                     assertThat(ActuatorTest.get(web, "/health/coracle").getContentAsString())
-                            .contains("UP", "the replica of application has stopped");
+                            .contains("UP", "on this host has stopped: its state machine");
                     assertThat(ActuatorTest.get(web, "/coracle/cluster.json").getContentAsString())
                             .contains("\"stopped\":1");
                     assertThat(ActuatorTest.get(web, "/coracle/groups/application")
@@ -241,5 +247,75 @@ class RaftHostAutoConfigurationTest {
 
     private static String description(Throwable failure) {
         return new StartFailureAnalyzer().analyze(failure).getDescription();
+    }
+
+    @Test
+    @Tag("slow")
+    void aMachineIsAddedOnePodAtATime(@TempDir Path folder) throws Exception {
+        List<String> members = IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> "127.0.0.1:" + TestPorts.take())
+                .toList();
+        AnnotationConfigApplicationContext[] pods = new AnnotationConfigApplicationContext[3];
+        try {
+            for (int pod = 0; pod < 3; pod++) {
+                pods[pod] = startPod(folder, members, pod, false);
+            }
+            for (AnnotationConfigApplicationContext pod : pods) {
+                awaitReady(pod);
+            }
+            for (int pod = 0; pod < 3; pod++) {
+                pods[pod].close();
+                pods[pod] = startPod(folder, members, pod, true);
+                awaitReady(pods[pod]);
+            }
+            @SuppressWarnings("unchecked")
+            Raft<Long, Long, Sum> first = pods[0].getBean(Raft.class);
+            assertThat(first.openSession()
+                            .thenCompose(session -> session.propose(1L))
+                            .join())
+                    .isEqualTo(1);
+        } finally {
+            Stream.of(pods).filter(Objects::nonNull).forEach(AnnotationConfigApplicationContext::close);
+        }
+    }
+
+    private static AnnotationConfigApplicationContext startPod(
+            Path folder, List<String> members, int pod, boolean withMachine) {
+        AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+        TestPropertyValues.of(HOST)
+                .and(
+                        "coracle.raft-address=" + members.get(pod),
+                        "coracle.in-memory=false",
+                        "coracle.data-directory=" + folder.resolve("pod" + pod))
+                .and(
+                        "coracle.members.1=" + members.get(0),
+                        "coracle.members.2=" + members.get(1),
+                        "coracle.members.3=" + members.get(2))
+                .applyTo(context);
+        context.registerBean(GroupType.class, () -> CARTS);
+        if (withMachine) {
+            context.register(RaftAutoConfigurationTest.SumMachine.class);
+        }
+        context.register(RaftHostAutoConfiguration.class, RaftAutoConfiguration.class);
+        context.refresh();
+        return context;
+    }
+
+    private static void awaitReady(AnnotationConfigApplicationContext pod) throws InterruptedException {
+        while (!MemberHealth.of(pod.getBean(RaftHost.class)).isUp()) {
+            TimeUnit.MILLISECONDS.sleep(10);
+        }
+    }
+
+    @Test
+    void shardsWithoutAHostAreRefused() {
+        ApplicationContextRunner shards = new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(HostCheckAutoConfiguration.class))
+                .withBean(GroupType.class, () -> CARTS)
+                .withPropertyValues("coracle.host.shards.carts=2");
+        shards.run(context ->
+                assertThat(context).getFailure().hasStackTraceContaining("set coracle.host.enabled to true"));
+        shards.withPropertyValues("coracle.host.enabled=false")
+                .run(context -> assertThat(context).hasNotFailed());
     }
 }
