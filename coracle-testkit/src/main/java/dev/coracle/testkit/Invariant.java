@@ -202,5 +202,17 @@ public enum Invariant {
      * A running member does not stop because its log or its list of members finds the disk full. It may stop if the disk gets
      * full just while the log reserves space behind records that are not synced.
      */
-    FULL_DISKS_WAIT
+    FULL_DISKS_WAIT,
+
+    /** An operator who stops a host only when {@code canStop} allows it never leaves a working group without its majority. */
+    MAINTENANCE_KEEPS_MAJORITY,
+
+    /**
+     * After all faults have ended, a rolling restart or replacement that waits for readiness and {@code canStop} comes to an end,
+     * also beside a group that has stopped.
+     */
+    MAINTENANCE_ENDS,
+
+    /** The reports of hosts never show a group as healthy that has long been without a leader. */
+    TROUBLE_IS_REPORTED
 }

@@ -67,6 +67,24 @@ final class HostBugs {
                     "local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);\n            } else if (lastVoter)",
                     "reply.done(Done.DONE);\n            } else if (lastVoter)"),
             new Mutant(
+                    "a host may stop whatever the others do",
+                    "MAINTENANCE_KEEPS_MAJORITY",
+                    "internal/status/Quorum.java",
+                    "if (enough && leaderAgrees) {",
+                    "if (enough || leaderAgrees || id > 0) {"),
+            new Mutant(
+                    "a host waits for a group without a leader for ever",
+                    "MAINTENANCE_ENDS",
+                    "internal/hosted/StartReadiness.java",
+                    "nowNanos - stall.sinceNanos >= patienceNanos",
+                    "nowNanos - stall.sinceNanos < -patienceNanos"),
+            new Mutant(
+                    "a group that has stopped everywhere counts as served",
+                    "TROUBLE_IS_REPORTED",
+                    "GroupCounts.java",
+                    "counts.leaderless + counts.stopped",
+                    "counts.leaderless"),
+            new Mutant(
                     "one host swaps the messages of two groups",
                     "DURABLE_BEFORE_SAID",
                     "internal/hosted/ReplicaFactory.java",

@@ -8,6 +8,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.StopCheck;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import dev.coracle.testkit.Invariant;
@@ -25,7 +26,9 @@ import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -54,6 +57,13 @@ final class HostInspections {
     private final String serviceGroup;
 
     private final SplittableRandom random;
+    private final GroupAdministrator administration;
+
+    /** Since when a group is known to have had no leader, after this many elections. */
+    private record Vacancy(int elections, Duration since) {}
+
+    private final Map<String, Vacancy> vacancies = new HashMap<>();
+
     private long clusterId;
     private String clusterName = "";
 
@@ -79,12 +89,14 @@ final class HostInspections {
         this.releases = releases;
         this.serviceGroup = serviceGroup;
         this.random = random;
+        administration = new GroupAdministrator(cluster, remote, acknowledged, random);
     }
 
     void begin() {
         processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)), () -> {
             if (!over) {
                 removeIfReplaced();
+                cluster.hostedGroups().forEach(this::isLongLeaderless);
                 inspect(random.nextInt(processes.hosts()));
                 begin();
             }
@@ -103,7 +115,7 @@ final class HostInspections {
         SimProcess process = processes.process(number);
         HostedGroup<?, ?> group =
                 cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
-        switch (random.nextInt(14)) {
+        switch (random.nextInt(17)) {
             case 0 ->
                 check(
                         calls.block(process, "RaftHost.status/0", Timing.REQUEST_TIMEOUT, host::status),
@@ -145,15 +157,52 @@ final class HostInspections {
                 checkGroups(number, host, group);
             }
             case 7 -> backUp(process, host);
-            case 8 -> backUp(group);
+            case 8 -> administration.backUp(group, number);
             case 9 -> check(cluster.call(number, "RaftHost.statusAsync/0", host::statusAsync), this::checkStatus);
-            case 10 ->
+            case 10 -> checkReports(process, host, group);
+            case 11 -> {
+                long id = cluster.id(random.nextInt(processes.hosts()));
                 check(
-                        calls.make(process, "RaftHost.reports/0", Inspections.REPORT_TIMEOUT, host::reports),
-                        reports -> checkMembers(
-                                reports.stream().map(MemberReport::member).toList()));
+                        calls.make(process, "RaftHost.canStop/1", Inspections.REPORT_TIMEOUT, () -> host.canStop(id)),
+                        this::checkAnswer);
+            }
+            case 12, 13 -> administration.act(group, number);
             default -> inspectRemotely(host);
         }
+    }
+
+    private void checkReports(SimProcess process, RaftHost host, HostedGroup<?, ?> group) {
+        int elections = group.elections();
+        boolean longLeaderless = isLongLeaderless(group);
+        check(calls.make(process, "RaftHost.reports/0", Inspections.REPORT_TIMEOUT, host::reports), reports -> {
+            checkMembers(reports.stream().map(MemberReport::member).toList());
+            require(
+                    Invariant.TROUBLE_IS_REPORTED,
+                    !longLeaderless
+                            || group.elections() != elections
+                            || !MemberReport.problems(reports).isEmpty(),
+                    group.name() + " has long had no leader, and the reports show no problem: " + reports);
+        });
+    }
+
+    /** Whether a group that has had a leader has had none since a look ten election timeouts ago. */
+    private boolean isLongLeaderless(HostedGroup<?, ?> group) {
+        Vacancy vacancy = vacancies.get(group.name());
+        if (group.leader() >= 0 || group.elections() == 0) {
+            vacancies.remove(group.name());
+        } else if (vacancy == null || vacancy.elections != group.elections()) {
+            vacancies.put(group.name(), new Vacancy(group.elections(), processes.time()));
+        } else {
+            return processes.time().minus(vacancy.since).toNanos() > 10 * Timing.ELECTION_NANOS;
+        }
+        return false;
+    }
+
+    private void checkAnswer(StopCheck answer) {
+        require(
+                Invariant.OWN_INVARIANTS,
+                answer.allowsRestart() || !answer.allowsNewVolume(),
+                "a host may lose its volume, but not stop: " + answer);
     }
 
     private void backUp(SimProcess process, RaftHost host) {
@@ -180,22 +229,6 @@ final class HostInspections {
                                 + " was acknowledged before the call"));
     }
 
-    private void backUp(HostedGroup<?, ?> group) {
-        HostClient client = remote.get();
-        long before = acknowledged.applyAsLong(group);
-        check(
-                calls.block(remote.process(), "HostClient.backupGroup/2", Inspections.SAVE_TIMEOUT, () -> {
-                    ByteArrayOutputStream out = new ByteArrayOutputStream();
-                    client.backupGroup(group.name(), out);
-                    return Application.lastIndexIn(out.toByteArray());
-                }),
-                index -> require(
-                        Invariant.BACKUP_COMPLETE,
-                        index >= before,
-                        "a backup of " + group.name() + " ends at index " + index + ", and " + before
-                                + " was acknowledged before the call"));
-    }
-
     /** Checks that a host lists a group whose replica runs, and hands out that replica and its service. */
     private void checkGroups(int number, RaftHost host, HostedGroup<?, ?> group) {
         RaftNode node = group.node(number);
@@ -207,6 +240,7 @@ final class HostInspections {
                 Objects.requireNonNull(cluster.process(number)).type(name);
         Optional<Long> id = Optional.of(node.id());
         expect(number, "groups/0", host.groups().containsKey(name), true);
+        expect(number, "pendingReplica/2", host.pendingReplica(name, type), Optional.empty());
         expect(number, "replica/1", host.replica(name).map(Raft::id), id);
         expect(number, "replica/2", host.replica(name, type).map(Raft::id), id);
         expect(
@@ -227,7 +261,7 @@ final class HostInspections {
 
     private void inspectRemotely(RaftHost host) {
         HostClient client = remote.get();
-        switch (random.nextInt(5)) {
+        switch (random.nextInt(7)) {
             case 0 -> check(remotely("HostClient.members/0", client::members), this::checkMembers);
             case 1 -> check(remotely("HostClient.status/0", client::status), this::checkStatus);
             case 2 ->
@@ -237,6 +271,12 @@ final class HostInspections {
                                 () -> client.status(Member.voter(host.id(), host.raftAddress()))),
                         this::checkStatus);
             case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
+            case 4 -> check(remotely("HostClient.canStop/1", () -> client.canStop(host.id())), this::checkAnswer);
+            case 5 -> {
+                // The id 0 is nobody's.
+                long lost = operator.lostId();
+                check(remotely("HostClient.removeLost/1", () -> client.removeLost(lost)), nothing -> {});
+            }
             default -> remove(operator.lostId());
         }
     }

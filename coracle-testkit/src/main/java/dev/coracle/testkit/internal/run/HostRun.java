@@ -216,6 +216,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         SplittableRandom last = new SplittableRandom(~seed);
         if (last.nextInt(3) == 0) {
             new HostScenarios(cluster, operator, shared.gateways()::type, last).run();
+        } else if (last.nextInt(3) == 0) {
+            new RollingMaintenance(cluster, operator, shared.gateways().remote(), last).run();
+            steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         }
         while (!canBeReadEverywhere()) {
             RunSteps.require(

@@ -5,6 +5,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftStatus;
+import dev.coracle.StopCheck;
 import dev.coracle.Verification;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
@@ -135,14 +136,25 @@ final class Inspections<C, R extends @Nullable Object> {
         switch (console == null && (call == 3 || call == 4) ? 2 : call) {
             case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
             case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
-            case 2 -> check(calls.make(process, "Raft.reports/0", REPORT_TIMEOUT, raft::reports), this::checkReports);
-            case 3 ->
-                check(
-                        remotely(
-                                "ClusterClient.status/0",
-                                REPORT_TIMEOUT,
-                                console().get()::status),
-                        this::checkReports);
+            case 2 -> {
+                if (host % 2 == 0) {
+                    check(calls.make(process, "Raft.reports/0", REPORT_TIMEOUT, raft::reports), this::checkReports);
+                } else {
+                    check(
+                            calls.make(process, "Raft.canStop/1", REPORT_TIMEOUT, () -> raft.canStop(raft.id())),
+                            this::checkAnswer);
+                }
+            }
+            case 3 -> {
+                ClusterClient client = console().get();
+                if (host % 2 == 0) {
+                    check(remotely("ClusterClient.status/0", REPORT_TIMEOUT, client::status), this::checkReports);
+                } else {
+                    check(
+                            remotely("ClusterClient.canStop/1", REPORT_TIMEOUT, () -> client.canStop(raft.id())),
+                            this::checkAnswer);
+                }
+            }
             case 4 ->
                 check(
                         remotely(
@@ -163,6 +175,13 @@ final class Inspections<C, R extends @Nullable Object> {
                         () -> write(host, index -> save(host)));
             }
         }
+    }
+
+    private void checkAnswer(StopCheck answer) {
+        require(
+                Invariant.OWN_INVARIANTS,
+                answer.allowsRestart() || !answer.allowsNewVolume(),
+                "a member may lose its volume, but not stop: " + answer);
     }
 
     private void verify(SimProcess process, Raft<?, ?, ?> raft) {

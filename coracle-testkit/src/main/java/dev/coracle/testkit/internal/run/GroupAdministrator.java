@@ -1,0 +1,130 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.HostClient;
+import dev.coracle.RaftHost;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.check.CallTracker;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Makes an operator's calls that concern one group of the hosts, and checks the result of each. */
+final class GroupAdministrator {
+    private final HostCluster cluster;
+    private final CallTracker calls;
+    private final RemoteClient<HostClient> remote;
+
+    /** The highest log index that a group has acknowledged. */
+    private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
+
+    private final SplittableRandom random;
+
+    GroupAdministrator(
+            HostCluster cluster,
+            RemoteClient<HostClient> remote,
+            ToLongFunction<HostedGroup<?, ?>> acknowledged,
+            SplittableRandom random) {
+        this.cluster = cluster;
+        this.calls = cluster.calls();
+        this.remote = remote;
+        this.acknowledged = acknowledged;
+        this.random = random;
+    }
+
+    /** Makes a random call about a group's replica on a host that runs. */
+    void act(HostedGroup<?, ?> group, int host) {
+        HostClient client = remote.get();
+        String name = group.name();
+        long id = cluster.id(host);
+        switch (random.nextInt(4)) {
+            case 0 -> {
+                RaftNode node = group.node(host);
+                SimProcess process = cluster.processes().process(host);
+                long applied = node == null ? 0 : node.view().applied();
+                check(
+                        make("snapshot/2", Inspections.SAVE_TIMEOUT, () -> client.snapshot(name, id)),
+                        Invariant.BACKUP_COMPLETE,
+                        // A replica that has started again may have forgotten its latest commit index.
+                        index -> index >= applied || process.hasEnded() || !Objects.equals(node, group.node(host)),
+                        "a snapshot of " + name + " does not cover " + applied);
+            }
+            case 1 -> {
+                Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
+                long before = acknowledged.applyAsLong(group);
+                check(
+                        make("verify/2", timeout, () -> client.verify(name, timeout)),
+                        Invariant.EQUAL_STATES_VERIFY,
+                        result -> result.differing().isEmpty()
+                                && (result.digests().isEmpty()
+                                        ? !result.problems().isEmpty()
+                                        : result.index() > before),
+                        "a verification of " + name + " after " + before + " is wrong");
+            }
+            case 2 -> {
+                var unused = make(
+                        "transferLeadership/2", Inspections.REPORT_TIMEOUT, () -> client.transferLeadership(name, id));
+            }
+            default -> {
+                // The operator restarts the replicas that have stopped. This one may be running.
+                if (group.member(host) != null) {
+                    var unused = make("restart/2", Inspections.SAVE_TIMEOUT, () -> client.restart(name, id));
+                }
+            }
+        }
+    }
+
+    /** Backs up a group in its own format, or as the only group of a backup of hosts. */
+    void backUp(HostedGroup<?, ?> group, int host) {
+        HostClient client = remote.get();
+        RaftHost local = Objects.requireNonNull(cluster.host(host));
+        // The name of a group that may not have been created yet is refused as a wrong argument.
+        int way = group.elections() == 0 ? 0 : random.nextInt(3);
+        String call = List.of("HostClient.backupGroup/2", "HostClient.backup/2", "RaftHost.backup/2")
+                .get(way);
+        SimProcess process = way == 2 ? cluster.processes().process(host) : remote.process();
+        long before = acknowledged.applyAsLong(group);
+        CompletableFuture<Long> last = calls.block(process, call, Inspections.SAVE_TIMEOUT, () -> {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            switch (way) {
+                case 0 -> client.backupGroup(group.name(), out);
+                case 1 -> client.backup(List.of(group.name()), out);
+                default -> local.backup(List.of(group.name()), out);
+            }
+            return Application.lastIndexIn(out.toByteArray());
+        });
+        check(
+                last,
+                Invariant.BACKUP_COMPLETE,
+                index -> index >= before,
+                "a backup of " + group.name() + " misses the acknowledged index " + before);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> make(
+            String call, Duration limit, Supplier<CompletableFuture<T>> request) {
+        return calls.make(remote.process(), "HostClient." + call, limit, request);
+    }
+
+    private <T> void check(CompletableFuture<T> call, Invariant invariant, Predicate<T> promise, String otherwise) {
+        calls.onEnd(
+                call,
+                result -> {
+                    if (!promise.test(result)) {
+                        cluster.processes().violated(invariant, otherwise + ": " + result);
+                    }
+                },
+                failure -> {});
+    }
+}

@@ -1,0 +1,210 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.GroupCounts;
+import dev.coracle.HostClient;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftStatus;
+import dev.coracle.StopCheck;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/**
+ * Restarts hosts or replaces their volumes one after the other, as the manual says. Unlike the {@link Operator}, it decides only
+ * by what a real operator knows: readiness, reports and {@code canStop}. What the simulation knows serves to check each decision.
+ */
+final class RollingMaintenance {
+    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final int MAX_HOSTS = 3;
+
+    private final HostCluster cluster;
+    private final Processes processes;
+    private final Operator operator;
+    private final RemoteClient<HostClient> remote;
+    private final SplittableRandom random;
+
+    /** The groups that must keep their majority, each with its commit index at the beginning. */
+    private final Map<HostedGroup<?, ?>, Long> working = new LinkedHashMap<>();
+
+    /** The hosts that have been stopped. */
+    private final List<Integer> maintained = new ArrayList<>();
+
+    RollingMaintenance(
+            HostCluster cluster, Operator operator, RemoteClient<HostClient> remote, SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.operator = operator;
+        this.remote = remote;
+        this.random = random;
+    }
+
+    /** Begins with a healthy cluster, and leaves its repair to the caller. */
+    void run() {
+        List<Integer> voters = operator.voters();
+        // A damaged file or a command that throws would stop a replica after its restart, which no answer can foresee.
+        if (voters.size() < 3
+                || !voters.stream().allMatch(operator::hasIntactDisk)
+                || cluster.hostedGroups().stream()
+                        .anyMatch(group -> !group.skips().isEmpty())) {
+            return;
+        }
+        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+            working.put(group, newestView(group).commit());
+        }
+        boolean besideStoppedGroup = random.nextBoolean();
+        if (besideStoppedGroup) {
+            stopEverywhere(anyGroup(), voters);
+        }
+        boolean replaces = random.nextBoolean();
+        int first = random.nextInt(voters.size());
+        for (int i = 0; i < MAX_HOSTS; i++) {
+            // A second new volume would rightly be refused, since the stopped group cannot copy its log.
+            maintain(voters.get((first + i) % voters.size()), replaces && (i == 0 || !besideStoppedGroup));
+        }
+        voters.forEach(this::awaitReady);
+        voters.forEach(host -> processes.host(host).stallGroup(null));
+    }
+
+    private HostedGroup<?, ?> anyGroup() {
+        return cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
+    }
+
+    private void stopEverywhere(HostedGroup<?, ?> group, List<Integer> voters) {
+        working.remove(group);
+        for (int host : voters) {
+            Raft<?, ?, ?> replica = Objects.requireNonNull(group.member(host));
+            answer(cluster.calls().block(processes.process(host), "Raft.close/0", Timing.RECOVERY_LIMIT, () -> {
+                replica.close();
+                return true;
+            }));
+        }
+        int asked = voters.get(0);
+        RaftHost host = Objects.requireNonNull(cluster.host(asked));
+        answer(cluster.calls()
+                        .make(
+                                processes.process(asked),
+                                "RaftHost.reports/0",
+                                Inspections.REPORT_TIMEOUT,
+                                host::reports))
+                .ifPresent(reports -> RunSteps.require(
+                        Invariant.TROUBLE_IS_REPORTED,
+                        GroupCounts.unserved(reports) > 0,
+                        group.name() + " has stopped on all hosts, and counts as served: " + reports));
+    }
+
+    private void maintain(int host, boolean newVolume) {
+        long id = cluster.id(host);
+        await("host " + host + " may never stop", () -> {
+            HostClient client = remote.get();
+            CompletableFuture<StopCheck> call = cluster.calls()
+                    .make(
+                            remote.process(),
+                            "HostClient.canStop/1",
+                            Inspections.REPORT_TIMEOUT,
+                            () -> client.canStop(id));
+            Optional<StopCheck> answer = answer(remote.track(call));
+            processes.note(
+                    "host " + host + ": " + answer.map(StopCheck::toString).orElse("nobody tells whether it may stop"));
+            return answer.filter(check -> newVolume ? check.allowsNewVolume() : check.allowsRestart())
+                    .isPresent();
+        });
+        working.forEach((group, commit) -> requireMajority(group, commit, host));
+        processes.note("host " + host + (newVolume ? ": gets a new volume" : ": is restarted"));
+        processes.crash(host);
+        maintained.add(host);
+        if (newVolume) {
+            operator.onDiskLost(host, id);
+            processes.host(host).replaceDisk();
+            boolean moves = random.nextBoolean();
+            operator.rejoinAtOnce(host, moves);
+            if (moves) {
+                processes.move(host);
+            }
+        }
+        if (random.nextBoolean()) {
+            // This stands for a large state, with which the replica is still busy when the host's start has returned.
+            processes.host(host).stallGroup(anyGroup().name());
+            processes.after(
+                    Timing.REQUEST_TIMEOUT.multipliedBy(random.nextInt(1, 10)),
+                    () -> processes.host(host).stallGroup(null));
+        }
+        operator.start(host);
+        if (random.nextBoolean()) {
+            awaitReady(host);
+        }
+    }
+
+    private void awaitReady(int host) {
+        await("host " + host + " is never ready", () -> {
+            RaftHost started = cluster.host(host);
+            return started != null
+                    && answer(cluster.call(host, "RaftHost.memberStatus/0", started::memberStatus))
+                            .filter(RaftStatus::isReady)
+                            .isPresent();
+        });
+    }
+
+    /** Polls. A start that has failed is repeated, as by a supervisor. */
+    private void await(String otherwise, BooleanSupplier condition) {
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        while (!condition.getAsBoolean()) {
+            if (processes.time().compareTo(end) >= 0) {
+                throw new Violation(Invariant.MAINTENANCE_ENDS, otherwise + ": " + cluster, null);
+            }
+            processes.run(PAUSE);
+            maintained.stream().filter(host -> !processes.isUp(host)).forEach(operator::start);
+        }
+    }
+
+    private <T> Optional<T> answer(CompletableFuture<T> call) {
+        return processes.runUntilDone(call, Timing.RECOVERY_LIMIT) && !call.isCompletedExceptionally()
+                ? Optional.of(call.join())
+                : Optional.empty();
+    }
+
+    private NodeView newestView(HostedGroup<?, ?> group) {
+        return IntStream.range(0, processes.hosts())
+                .mapToObj(group::node)
+                .filter(Objects::nonNull)
+                .map(RaftNode::view)
+                .max(Comparator.comparingLong(NodeView::commit))
+                .orElseThrow();
+    }
+
+    private void requireMajority(HostedGroup<?, ?> group, long commit, int stopping) {
+        List<Long> voters = newestView(group).configuration().voters();
+        long others = IntStream.range(0, processes.hosts())
+                .filter(host -> host != stopping)
+                .mapToObj(group::node)
+                .filter(node -> node != null
+                        && !node.hasStopped()
+                        && voters.contains(node.id())
+                        && node.view().commit() >= commit)
+                .count();
+        RunSteps.require(
+                Invariant.MAINTENANCE_KEEPS_MAJORITY,
+                others > voters.size() / 2,
+                "host " + stopping + " may stop, which leaves " + group.name() + " " + others + " of " + voters + ": "
+                        + group);
+    }
+}
