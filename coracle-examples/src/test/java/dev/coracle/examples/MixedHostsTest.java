@@ -2,12 +2,15 @@ package dev.coracle.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.HostClient;
+import dev.coracle.Member;
 import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Ports;
 import dev.coracle.server.testing.Released;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -90,6 +93,7 @@ class MixedHostsTest {
         assertAllServeUnder(second);
         assertThat(first.perform("verify")).isEqualTo("[]");
         assertRestoresABackupOf(first);
+        assertAdministersAll(first);
 
         // The founder's directory goes to the other version and comes back, with snapshots and entries of each.
         for (int i = 0; i < 2; i++) {
@@ -108,6 +112,24 @@ class MixedHostsTest {
         add(second);
         while (!seats.isEmpty()) {
             seats.remove(0).perform("stop");
+        }
+    }
+
+    /** This version's operator needs nothing new of the hosts, except to restart a replica. */
+    private void assertAdministersAll(Seat seat) throws Exception {
+        try (HostClient client = HostClient.builder()
+                .addresses(seat.address)
+                .requestTimeout(Duration.ofSeconds(30))
+                .open()) {
+            String group = client.status().join().groups().get(0).name();
+            for (Member host : client.members().join()) {
+                Await.until(
+                        "a host may stop",
+                        () -> client.canStop(host.id()).join().allowsNewVolume());
+                assertThat(client.snapshot(group, host.id()).join()).isPositive();
+            }
+            assertThat(client.verify(group, Duration.ofMinutes(1)).join().digests())
+                    .hasSize(3);
         }
     }
 

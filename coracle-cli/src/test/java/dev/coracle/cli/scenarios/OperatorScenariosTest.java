@@ -1,0 +1,208 @@
+package dev.coracle.cli.scenarios;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The manual's promises to operators, on every {@link Shape}. Snapshots travel slowly, so that a small state stands for a large
+ * one. The store is exempt from the bugs of state machines, since it runs no code of the application.
+ */
+@Tag("long")
+@Timeout(240)
+class OperatorScenariosTest {
+    @TempDir
+    private Path directory;
+
+    private Pods pods;
+
+    private void found(Shape shape) throws Exception {
+        pods = new Pods(shape, directory);
+        pods.found();
+    }
+
+    @AfterEach
+    void close() {
+        pods.close();
+    }
+
+    /** Drops the logs of some pods, so that they can send only snapshots. */
+    private void compact(int... those) {
+        for (int pod : those) {
+            pods.awaitStatus(0, "snapshot", pods.id(pod));
+        }
+    }
+
+    /** upgrades.md, monitoring.md. */
+    @ParameterizedTest
+    @EnumSource
+    void whileOnePodIsDownOrBehindNoOtherMayStop(Shape shape) throws Exception {
+        found(shape);
+        pods.stop(2);
+        pods.awaitProblem("node 3 does not answer");
+        assertThat(pods.cluster("can-stop", "2")).isEqualTo(1);
+        pods.awaitStatus(0, "can-stop", "3");
+        IntStream.range(0, 5).forEach(any -> pods.write(0));
+        compact(0, 1);
+
+        pods.start(2);
+        pods.awaitReady(2);
+        assertThat(pods.pod(2).parts())
+                .allSatisfy(part -> assertThat(part.readStale()).isEqualTo(6));
+        assertThat(pods.cluster("can-stop", "2", "--wait=1m")).as(pods::output).isZero();
+        pods.stop(1);
+        pods.write(2);
+        pods.start(1);
+        pods.assertNothingLost(1);
+        pods.awaitStatus(0, "status");
+    }
+
+    /** kubernetes.md. */
+    @ParameterizedTest
+    @EnumSource
+    void allVolumesAreReplacedOneAfterTheOther(Shape shape) throws Exception {
+        found(shape);
+        compact(0, 1, 2);
+        for (int pod = 0; pod < 3; pod++) {
+            pods.awaitStatus(0, "can-stop", pods.id(pod), "--new-volume");
+            pods.stop(pod);
+            pods.replaceVolume(pod);
+            pods.start(pod);
+        }
+        pods.assertNothingLost(2);
+        pods.awaitStatus(0, "status");
+        pods.awaitStatus(0, "verify");
+    }
+
+    /** membership.md, kubernetes.md. */
+    @ParameterizedTest
+    @EnumSource
+    void aRemovedPodThatReturnsWithItsVolumeJoinsInThatStart(Shape shape) throws Exception {
+        found(shape);
+        pods.stop(2);
+        pods.awaitStatus(0, "remove", "3");
+        pods.write(0);
+        assertThat(pods.cluster("can-stop", "1", "--new-volume"))
+                .as("two voters")
+                .isEqualTo(1);
+
+        pods.start(2);
+        assertThat(pods.pod(2).id()).isGreaterThan(3);
+        pods.assertNothingLost(2);
+        pods.awaitStatus(0, "can-stop", "1", "--new-volume");
+    }
+
+    /** backup-and-recovery.md. */
+    @ParameterizedTest
+    @EnumSource
+    void aBackupFoundsANewClusterThatTheOthersJoin(Shape shape) throws Exception {
+        found(shape);
+        String backup = directory.resolve("backup").toString();
+        pods.awaitStatus(0, "backup", backup);
+        for (int pod = 0; pod < 3; pod++) {
+            pods.stop(pod);
+            pods.replaceVolume(pod);
+        }
+        assertThat(pods.offline("restore", backup, "--data-dir=" + pods.volume(0)))
+                .as(pods::output)
+                .isZero();
+        pods.start(0);
+        pods.start(1);
+        pods.assertNothingLost(1);
+    }
+
+    /** monitoring.md. */
+    @ParameterizedTest
+    @EnumSource
+    void theWarningOfEachStateReachesTheStatusAndLeavesPodsReady(Shape shape) throws Exception {
+        found(shape);
+        pods.pod(0).parts().forEach(part -> Pods.repeat(part::overfill));
+        if (shape != Shape.STORE) {
+            pods.awaitProblem("the numbers are full");
+        }
+        if (shape == Shape.STORE || shape == Shape.HOSTS) {
+            pods.awaitProblem("the store is");
+            assertThat(pods.output()).contains("store size: ");
+        }
+        pods.awaitReady(0);
+    }
+
+    /** state-machine-bugs.md. */
+    @ParameterizedTest
+    @EnumSource(names = "STORE", mode = EnumSource.Mode.EXCLUDE)
+    void aCommandThatHangsIsReported(Shape shape) throws Exception {
+        found(shape);
+        Pods.repeat(() -> {
+            assertThat(catchThrowable(() -> pods.pod(0).parts().get(0).write(Highest.HANGS)))
+                    .isNotNull();
+            assertThat(pods.cluster("status")).isEqualTo(1);
+            assertThat(pods.output()).contains("its state machine hangs");
+        });
+        pods.awaitStatus(0, "can-stop", "1");
+        pods.endHang();
+        pods.write(0);
+        pods.awaitStatus(0, "status");
+    }
+
+    /** state-machine-bugs.md. */
+    @ParameterizedTest
+    @EnumSource(names = "STORE", mode = EnumSource.Mode.EXCLUDE)
+    void aCommandThatThrowsIsSkippedAndTheSettingIsRemovedAgain(Shape shape) throws Exception {
+        found(shape);
+        Set<String> skipped = new TreeSet<>();
+        Pods.repeat(() -> {
+            assertThat(catchThrowable(() -> pods.pod(0).parts().get(0).write(Highest.THROWS)))
+                    .isNotNull();
+            assertThat(addAdvice(skipped)).isTrue();
+        });
+        pods.awaitStatus(1, "status");
+
+        // The command may have been sent twice, and then stops the members at a second entry.
+        do {
+            pods.skip(List.copyOf(skipped));
+            restartAll();
+            Pods.repeat(() -> {
+                if (!addAdvice(new TreeSet<>(skipped))) {
+                    pods.pod(0).parts().get(0).read();
+                }
+            });
+        } while (addAdvice(skipped));
+        pods.write(0);
+        compact(0, 1, 2);
+        pods.skip(List.of());
+        restartAll();
+        pods.assertNothingLost(2);
+        pods.awaitStatus(0, "verify");
+    }
+
+    /** Adds the entries that the errors of stopped machines name, and returns whether one is new. */
+    private boolean addAdvice(Set<String> skipped) {
+        Pattern advice = Pattern.compile("skipEntry set to \"(.*?)\"");
+        return skipped.addAll(IntStream.range(0, 3)
+                .mapToObj(pod -> pods.pod(pod).parts().get(0).whyStopped().orElse(""))
+                .flatMap(error -> advice.matcher(error).results())
+                .map(found -> found.group(1))
+                .toList());
+    }
+
+    private void restartAll() throws Exception {
+        for (int pod = 0; pod < 3; pod++) {
+            pods.stop(pod);
+        }
+        for (int pod = 0; pod < 3; pod++) {
+            pods.start(pod);
+        }
+    }
+}

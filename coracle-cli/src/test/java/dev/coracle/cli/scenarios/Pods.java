@@ -1,0 +1,181 @@
+package dev.coracle.cli.scenarios;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Member;
+import dev.coracle.commands.ClusterCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+
+/** Three founders of one shape, in this process, and an operator who has their probes and the command line. */
+final class Pods implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    /** Ports below those that the system hands out, so that no connection takes one while its pod is down. */
+    private static final AtomicInteger NEXT_PORT =
+            new AtomicInteger(17_000 + (int) (ProcessHandle.current().pid() % 10) * 200);
+
+    private final Shape shape;
+    private final Path directory;
+    private final List<String> addresses =
+            Stream.generate(Pods::freeAddress).limit(3).toList();
+    private final Pod[] running = new Pod[3];
+    private final int[] volumes = new int[3];
+    private final CompletableFuture<Boolean> endOfHang = new CompletableFuture<>();
+    private List<String> skipped = List.of();
+    private long written;
+    private String output = "";
+
+    Pods(Shape shape, Path directory) {
+        this.shape = shape;
+        this.directory = directory;
+    }
+
+    private static String freeAddress() {
+        while (true) {
+            try (ServerSocket probe =
+                    new ServerSocket(NEXT_PORT.incrementAndGet(), 1, InetAddress.getLoopbackAddress())) {
+                return "127.0.0.1:" + probe.getLocalPort();
+            } catch (IOException taken) {
+                // The next one is tried.
+            }
+        }
+    }
+
+    /** Founds the cluster, and gives it a state. */
+    Pods found() throws Exception {
+        List<Member> first = IntStream.range(0, 3)
+                .mapToObj(pod -> Member.voter(pod + 1, addresses.get(pod)))
+                .toList();
+        for (int pod = 0; pod < 3; pod++) {
+            start(pod, first);
+        }
+        IntStream.range(0, 3).forEach(this::awaitReady);
+        running[0].parts().forEach(part -> repeat(part::fill));
+        write(0);
+        awaitStatus(0, "status");
+        return this;
+    }
+
+    Pod pod(int pod) {
+        return running[pod];
+    }
+
+    String id(int pod) {
+        return String.valueOf(running[pod].id());
+    }
+
+    Path volume(int pod) {
+        return directory.resolve("pod" + pod + "-" + volumes[pod]);
+    }
+
+    void start(int pod) throws Exception {
+        start(pod, List.of());
+    }
+
+    private void start(int pod, List<Member> first) throws Exception {
+        running[pod] =
+                shape.start(new Shape.Options(addresses.get(pod), volume(pod), addresses, first, skipped, endOfHang));
+    }
+
+    void stop(int pod) {
+        running[pod].stop().run();
+    }
+
+    void replaceVolume(int pod) {
+        volumes[pod]++;
+    }
+
+    /** Sets the entries that later starts skip. */
+    void skip(List<String> entries) {
+        skipped = entries;
+    }
+
+    void endHang() {
+        endOfHang.complete(true);
+    }
+
+    void awaitReady(int pod) {
+        repeat(() ->
+                assertThat(running[pod].isReady()).as("pod %d is ready", pod).isTrue());
+    }
+
+    /** Writes the next number to every state. */
+    void write(int pod) {
+        written++;
+        running[pod].parts().forEach(part -> repeat(() -> part.write(written)));
+    }
+
+    void assertNothingLost(int pod) {
+        for (Pod.Part part : running[pod].parts()) {
+            long[] found = new long[1];
+            repeat(() -> found[0] = part.read());
+            assertThat(found[0]).isEqualTo(written);
+        }
+    }
+
+    /** Runs a command below {@code cluster} against the running cluster, and returns its exit status. */
+    int cluster(String... arguments) {
+        return offline(Stream.concat(Stream.of(arguments), Stream.of("--at=" + String.join(",", addresses)))
+                .toArray(String[]::new));
+    }
+
+    int offline(String... arguments) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
+        int status =
+                new CommandLine(new ClusterCommand()).setOut(out).setErr(out).execute(arguments);
+        output = text.toString();
+        return status;
+    }
+
+    String output() {
+        return output;
+    }
+
+    void awaitStatus(int expected, String... arguments) {
+        repeat(() -> assertThat(cluster(arguments)).as(() -> output).isEqualTo(expected));
+    }
+
+    /** Waits until {@code cluster status} fails with a text. */
+    void awaitProblem(String text) {
+        repeat(() -> {
+            assertThat(cluster("status")).isEqualTo(1);
+            assertThat(output).contains(text);
+        });
+    }
+
+    /** Repeats a step until it succeeds. An election may fail any request. */
+    static void repeat(Runnable step) {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (true) {
+            try {
+                step.run();
+                return;
+            } catch (RuntimeException | AssertionError e) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw e;
+                }
+                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        endHang();
+        IntStream.range(0, 3).filter(pod -> running[pod] != null).forEach(this::stop);
+    }
+}

@@ -1,0 +1,183 @@
+package dev.coracle.cli.scenarios;
+
+import dev.coracle.Codec;
+import dev.coracle.Consistency;
+import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StopReason;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreLimits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** The ways to run Coracle. Each is a column of {@link OperatorScenariosTest}. */
+enum Shape {
+    HEAP {
+        @Override
+        Pod start(Options options) throws Exception {
+            return startMember(new Highest(options.endOfHang), options);
+        }
+    },
+    DISK {
+        @Override
+        Pod start(Options options) throws Exception {
+            return startMember(new Highest.OnDisk(options.endOfHang), options);
+        }
+    },
+    STORE {
+        @Override
+        Pod start(Options options) throws Exception {
+            Store store = Store.builder().requestTimeout(TIMEOUT).start(member -> configure(member, options));
+            Raft<?, ?, ?> member = store.member().orElseThrow();
+            return new Pod(member.id(), member::statusAsync, List.of(new StorePart(store)), store::close);
+        }
+    },
+    HOSTS {
+        @Override
+        Pod start(Options options) throws Exception {
+            GroupType<Long, Long, Highest> type = GroupType.of(
+                            "highest", group -> new Highest(options.endOfHang), Codec.int64(), Codec.int64())
+                    .catchUpEntries(1);
+            RaftHostBuilder builder = RaftHost.builder()
+                    .raftAddress(options.address)
+                    .dataDirectory(options.volume)
+                    .segmentBytes(SEGMENT_BYTES)
+                    .tickInterval(TICK)
+                    .requestTimeout(TIMEOUT)
+                    .snapshotBytesPerSecond(BYTES_PER_SECOND)
+                    .shards("numbers", type, 2)
+                    .group(Store.GROUP, Store.TYPE.catchUpEntries(1));
+            options.skipped.forEach(builder::skipEntry);
+            RaftHost host = (options.first.isEmpty()
+                            ? builder.founders(options.founders())
+                            : builder.members(options.first))
+                    .start();
+            Store store = Store.builder().requestTimeout(TIMEOUT).on(host);
+            List<Pod.Part> parts = new ArrayList<>();
+            for (String shard : List.of("numbers/0", "numbers/1")) {
+                parts.add(new MachinePart(
+                        () -> host.replica(shard, type).orElseThrow(),
+                        () -> host.status(shard).flatMap(GroupStatus::problem)));
+            }
+            parts.add(new StorePart(store));
+            return new Pod(host.id(), host::memberStatus, parts, () -> {
+                store.close();
+                host.close();
+            });
+        }
+    };
+
+    private static final Duration TICK = Duration.ofMillis(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final int SEGMENT_BYTES = 4 << 20;
+    private static final int BYTES_PER_SECOND = 1 << 20;
+
+    /**
+     * The settings of one start.
+     *
+     * @param first the first members; empty for a start with founders. A list spares the wait in which founders agree
+     */
+    record Options(
+            String address,
+            Path volume,
+            List<String> addresses,
+            List<Member> first,
+            List<String> skipped,
+            CompletableFuture<?> endOfHang) {
+        String[] founders() {
+            return addresses.toArray(String[]::new);
+        }
+    }
+
+    abstract Pod start(Options options) throws Exception;
+
+    private static Pod startMember(Highest machine, Options options) throws Exception {
+        RaftBuilder<Long, Long, Highest> builder = Raft.builder(machine, Codec.int64(), Codec.int64());
+        configure(builder, options);
+        Raft<Long, Long, Highest> raft = builder.start();
+        return new Pod(
+                raft.id(),
+                raft::statusAsync,
+                List.of(new MachinePart(
+                        () -> raft,
+                        () -> Optional.ofNullable(raft.stopped().getNow(null)).map(StopReason::text))),
+                raft::close);
+    }
+
+    private static void configure(RaftBuilder<?, ?, ?> member, Options options) {
+        member.raftAddress(options.address)
+                .dataDirectory(options.volume)
+                .segmentBytes(SEGMENT_BYTES)
+                .tickInterval(TICK)
+                .requestTimeout(TIMEOUT)
+                .snapshotBytesPerSecond(BYTES_PER_SECOND)
+                .catchUpEntries(1);
+        options.skipped.forEach(member::skipEntry);
+        if (options.first.isEmpty()) {
+            member.founders(options.founders());
+        } else {
+            member.members(options.first);
+        }
+    }
+
+    private record MachinePart(Supplier<Raft<Long, Long, Highest>> replica, Supplier<Optional<String>> problem)
+            implements Pod.Part {
+        @Override
+        public void write(long number) {
+            replica.get().propose(number).join();
+        }
+
+        @Override
+        public long read() {
+            return replica.get().read(Highest::highest).join();
+        }
+
+        @Override
+        public long readStale() {
+            return replica.get().read(Consistency.STALE, Highest::highest).join();
+        }
+
+        @Override
+        public Optional<String> whyStopped() {
+            return problem.get();
+        }
+    }
+
+    private record StorePart(Store store) implements Pod.Part {
+        @Override
+        public void write(long number) {
+            store.map("numbers", Codec.int64()).put("highest", number);
+        }
+
+        @Override
+        public long read() {
+            return store.map("numbers", Codec.int64()).get("highest").orElseThrow();
+        }
+
+        /** The store has no stale reads, and this one needs a pod that has caught up too. */
+        @Override
+        public long readStale() {
+            return read();
+        }
+
+        @Override
+        public void fill() {
+            store.map("ballast", Codec.bytes()).put("all", Highest.BALLAST);
+        }
+
+        @Override
+        public void overfill() {
+            store.setLimits(new StoreLimits(Highest.BALLAST.length, Highest.BALLAST.length));
+        }
+    }
+}
