@@ -125,7 +125,7 @@ class OperatingGuideTest {
 
     private void upgrade() throws Exception {
         open("upgrades");
-        followStatus();
+        follow("./coracle cluster can-stop 3 .*", "node 3 may stop now");
         members.get("60063").destroy();
         assertThat(members.get("60063").waitFor()).isZero();
         follow("./coracle store .*:60063 .*", "store ready: id 3, .*");
@@ -149,7 +149,7 @@ class OperatingGuideTest {
 
     private void backUpAndRestore() throws Exception {
         open("backup-and-recovery");
-        follow("./coracle cluster backup monday.backup", "(coracle: 0 MB so far\n)*monday.backup: \\d+ bytes");
+        follow("./coracle cluster backup monday.backup", "(coracle: .* so far\n)*monday.backup: \\d+ bytes");
         assertThat(addAVisit("60061")).isEqualTo(2);
         // This waits for all members, so the write is in the log of member 1, which is recovered later.
         run("./coracle cluster verify", 0);
