@@ -11,13 +11,17 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -182,6 +186,79 @@ class HostOperationTest {
                 "it runs",
                 () -> !exhausted.get() && again.status("sum").orElseThrow().leader() == 1);
         assertThat(again.client("sum", type).query(0L).join()).isEqualTo(7);
+    }
+
+    @Test
+    @Tag("slow")
+    void aReplicaThatCannotRestoreIsNoCopyOfAStoppedGroup() throws Exception {
+        hosts.startThree(host -> host.group("audit", SUM));
+        hosts.get(3).replica("audit").orElseThrow().snapshot().join();
+        stopAuditEverywhere();
+        until("three copies allow it", () -> hosts.get(1).canStop(1).join().allowsNewVolume());
+
+        hosts.get(3).close();
+        GroupType<Long, Long, Hosts.Sum> damaged = GroupType.of(
+                "sum",
+                group -> new Hosts.Sum() {
+                    @Override
+                    public void restore(InputStream in) throws IOException {
+                        throw new IOException("the file is damaged");
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        Hosts.awaitStop(hosts.start(3, hosts.first(3).group("audit", damaged)), "audit");
+        until("a restart is allowed", () -> hosts.get(1).canStop(1).join().allowsRestart());
+        assertThat(hosts.get(1).canStop(1).join().newVolumeRefusals())
+                .anyMatch(refusal -> refusal.contains("its majority for good"));
+    }
+
+    /** The other replicas share the journal, and may have forgotten their votes. */
+    @Test
+    @Tag("long")
+    void aHostStopsWhenOneReplicaProvesItsDirectoryAnOldCopy(@TempDir Path copy) throws Exception {
+        // Only a leader that stays knows what was acknowledged.
+        hosts.startThree(host -> host.group("sum", SUM).electionTicks(150));
+        Raft<Long, Long, Hosts.Sum> leader = hosts.get(1).replica("sum", SUM).orElseThrow();
+        leader.transferLeadership(1).join();
+        leader.awaitAppliedEverywhere(leader.proposeWithIndex(1L).join().index())
+                .join();
+        until("the directory is copied", () -> copies(hosts.directory(3), copy));
+        leader.awaitAppliedEverywhere(leader.proposeWithIndex(1L).join().index())
+                .join();
+        leader.awaitAppliedEverywhere(leader.proposeWithIndex(1L).join().index())
+                .join();
+        hosts.get(3).close();
+
+        assertThatThrownBy(() -> {
+                    StopReason reason = hosts.start(
+                                    3,
+                                    hosts.first(3)
+                                            .group("sum", SUM)
+                                            .electionTicks(150)
+                                            .dataDirectory(copy))
+                            .stopped()
+                            .get(60, TimeUnit.SECONDS);
+                    throw new IllegalStateException(reason.text());
+                })
+                .hasMessageContaining("has lost entries that it had acknowledged");
+    }
+
+    /** False if the running host has renamed a file meanwhile. */
+    private static boolean copies(Path from, Path to) {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Path target = to.resolve(from.relativize(file));
+                if (Files.isDirectory(file)) {
+                    Files.createDirectories(target);
+                } else {
+                    Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+                }
+            }
+            return true;
+        } catch (IOException | UncheckedIOException e) {
+            return false;
+        }
     }
 
     @Test

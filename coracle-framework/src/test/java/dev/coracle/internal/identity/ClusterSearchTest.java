@@ -165,6 +165,16 @@ class ClusterSearchTest {
     }
 
     @Test
+    void theRemovedMembersFollowTheFounders() throws Exception {
+        String reply =
+                "02000000016e0000000100000003623a31000000000000004d0000000000000000" + "000000010000000000000004";
+        Presence.InCluster member =
+                new Presence.InCluster(new Configuration("n", List.of(B)), CLUSTER, List.of(), List.of(), List.of(4L));
+        assertThat(HexFormat.of().formatHex(member.encode())).isEqualTo(reply);
+        assertThat(Presence.decode(HexFormat.of().parseHex(reply + "ff"))).isEqualTo(member);
+    }
+
+    @Test
     void onlyTheNamesOfAStatefulSetHaveSuccessors() {
         assertThat(ClusterSearch.laterPods(List.of("a-0.b.svc:1", "a-1.b.svc:1", "a-2.b.svc:1")))
                 .startsWith("a-3.b.svc:1")

@@ -2,9 +2,11 @@ package dev.coracle.internal.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,5 +29,16 @@ class ReportedLevelTest {
         assertThat(report.level()).as("the level that release 86047c16 reads").isEqualTo(Integer.parseInt(stated));
         assertThat(report.versionText()).isEqualTo(text);
         assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply);
+    }
+
+    @Test
+    void aHostsGroupsFollowTheUsage() throws Exception {
+        String heap = "0000000000000001" + "00" + "0000000000000000";
+        String reply = BEFORE_VERSION + "00000003" + "00000007" + "00000000" + "0000000500" + heap + "0000000000000000"
+                + "00000000" + "000000090000000300000001000000020000000400000005";
+        MemberReport report =
+                StatusCall.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply + "ff"));
+        assertThat(report.groups()).isEqualTo(new GroupCounts(9, 3, 1, 2, 4, 5));
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
     }
 }

@@ -15,6 +15,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import dev.coracle.sim.SimDisk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -76,6 +77,29 @@ final class HostStorageTest {
         assertThat(new HostStorage(disk, SharedFixture.ROOT, SharedFixture.TINY).keys())
                 .isEmpty();
         assertThat(disk.exists(host.directoryOf(KEY))).isFalse();
+    }
+
+    @Test
+    void aDirectoryWithoutRecordsIsFoundAndDropped() throws StorageException, IOException {
+        host.snapshotFiles(KEY);
+        assertThat(host.keys()).isEmpty();
+        assertThat(host.keysWithFiles()).containsExactly(KEY);
+        host.drop(KEY);
+        settle();
+        assertThat(disk.exists(host.directoryOf(KEY))).isFalse();
+    }
+
+    @Test
+    void aHostIsRecognizedWithoutOneOfItsFolders() throws StorageException, IOException {
+        host.keys();
+        HostLayout layout = new HostLayout(SharedFixture.ROOT);
+        for (Path lost : List.of(layout.groups(), layout.summaries())) {
+            disk.rename(lost, lost.resolveSibling("moved"));
+            assertThat(HostContents.isIn(disk, SharedFixture.ROOT))
+                    .as("without %s", lost)
+                    .isTrue();
+            disk.rename(lost.resolveSibling("moved"), lost);
+        }
     }
 
     @Test
