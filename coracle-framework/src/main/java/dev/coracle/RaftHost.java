@@ -125,7 +125,8 @@ public final class RaftHost implements AutoCloseable {
             String name, GroupType<C, R, S> type) {
         ReplicaSlot slot = slot(name, type);
         return host.awaitsOtherHosts(slot)
-                ? Optional.of(new Raft<>(new PendingReplica<C, R, S>(slot, host.root())))
+                ? Optional.of(
+                        new Raft<>(new PendingReplica<C, R, S>(slot.whenRunning(), slot::whyNotRunning, host.root())))
                 : Optional.empty();
     }
 

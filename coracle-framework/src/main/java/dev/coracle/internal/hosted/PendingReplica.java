@@ -7,20 +7,24 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.node.Failure;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The place of a hosted replica whose group has not been created yet. Thread-safe. */
 public final class PendingReplica<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    private final ReplicaSlot slot;
+    private final Supplier<String> whyNotRunning;
     private final GroupEngine<?, ?, ?> root;
     private final CompletableFuture<GroupEngine<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
-    @SuppressWarnings("unchecked") // The caller has compared the type with the slot's.
-    public PendingReplica(ReplicaSlot slot, GroupEngine<?, ?, ?> root) {
-        this.slot = slot;
+    @SuppressWarnings("unchecked") // The caller has compared the type with the group's.
+    public PendingReplica(
+            CompletableFuture<GroupEngine<?, ?, ?>> running,
+            Supplier<String> whyNotRunning,
+            GroupEngine<?, ?, ?> root) {
+        this.whyNotRunning = whyNotRunning;
         this.root = root;
-        started = slot.whenRunning().thenApply(engine -> (GroupEngine<C, R, S>) engine);
+        started = running.thenApply(engine -> (GroupEngine<C, R, S>) engine);
         stopped = started.thenCompose(GroupEngine::stopped).applyToEither(root.stopped(), reason -> reason);
     }
 
@@ -43,6 +47,6 @@ public final class PendingReplica<C, R extends @Nullable Object, S extends State
                 .exception(
                         root.node().hasStopped()
                                 ? root.node().notRunning()
-                                : Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
+                                : Replies.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
     }
 }
