@@ -89,13 +89,7 @@ public final class GroupCalls {
         switch (kind) {
             case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), readDeadline(in), responder);
             case CallKind.MEMBERS -> members(responder);
-            case CallKind.STATUS ->
-                localStatus.status(
-                        timing.requestDeadlineNanos(),
-                        orRefusal(
-                                responder,
-                                status -> worker.execute(
-                                        () -> responder.answer(StatusCall.encode(localStatus.report(status))))));
+            case CallKind.STATUS -> status(in.hasMore() ? in.int64("member") : node.id(), responder);
             case CallKind.SNAPSHOT -> snapshot(readDeadline(in), responder);
             case CallKind.DIGEST -> responder.answer(digest.handle(request));
             case CallKind.TRY_PIN ->
@@ -106,6 +100,20 @@ public final class GroupCalls {
                 }));
             default -> tasks.handle(from, kind, in, responder);
         }
+    }
+
+    /** @param meant the member whose report the caller wants. A stale name may have led it here instead. */
+    private void status(long meant, Responder responder) {
+        if (meant != node.id()) {
+            responder.refuse(Ids.nameOf(node.id()) + " listens there");
+            return;
+        }
+        localStatus.status(
+                timing.requestDeadlineNanos(),
+                orRefusal(
+                        responder,
+                        status ->
+                                worker.execute(() -> responder.answer(StatusCall.encode(localStatus.report(status))))));
     }
 
     private void members(Responder responder) {

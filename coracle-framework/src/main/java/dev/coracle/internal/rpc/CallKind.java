@@ -68,7 +68,7 @@ public final class CallKind {
     /** Returns the members and the leader as a {@link MemberList}. */
     public static final int MEMBERS = 21;
 
-    /** Returns the receiver's {@code MemberReport}. */
+    /** Returns the receiver's {@code MemberReport}. The request may hold the id of the member that is meant. */
     public static final int STATUS = 22;
 
     /** Takes a snapshot on the receiver and returns its index. */

@@ -38,8 +38,10 @@ public final class StatusCall {
 
     /** The variant for clients, whose {@link Caller} does not add the cluster id itself. */
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
+        // Another member at that address refuses the call, unless its version ignores the request's bytes.
+        byte[] request = new ByteWriter().int64(member.id()).toByteArray();
         CompletableFuture<byte[]> reply =
-                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], timeout);
+                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
         return reply.handle((bytes, error) -> {
             if (Calls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
                 return silent(member, UNSUPPORTED);

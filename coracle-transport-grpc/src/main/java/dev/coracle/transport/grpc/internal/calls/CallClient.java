@@ -5,6 +5,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.dial.NameWatch;
 import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.Libraries;
@@ -51,6 +52,8 @@ public final class CallClient {
     /** The call streams by address, for nodes that accept requests in frames. */
     private final Map<String, OutgoingCallStream> streams = new ConcurrentHashMap<>();
 
+    private final NameWatch names;
+
     private boolean closed;
 
     public CallClient(NetworkThreads threads, Dialer dialer, String clusterKind, int maxFrameBytes, int maxCalls) {
@@ -59,6 +62,20 @@ public final class CallClient {
         this.clusterKind = clusterKind;
         this.maxRequestBytes = maxFrameBytes - Batch.OVERHEAD_BYTES;
         this.maxCalls = maxCalls;
+        names = new NameWatch(threads.timer, dialer, this::hasStream);
+        dialer.onForget(this::retireStream);
+    }
+
+    private boolean hasStream(String address) {
+        OutgoingCallStream stream = streams.get(address);
+        return stream != null && !stream.isReplaceable();
+    }
+
+    private void retireStream(String address) {
+        OutgoingCallStream stream = streams.get(address);
+        if (stream != null) {
+            stream.retire();
+        }
     }
 
     /**
@@ -275,6 +292,9 @@ public final class CallClient {
                 dialer.discard(address, channel);
             } else if (trailers.containsKey(RequestDispatcher.FRAMES) && remote != null) {
                 threads.control.execute(() -> openFrames(address, remote));
+            }
+            if (remote != null) {
+                names.onReached(address, remote);
             }
             if (failure != null) {
                 future.completeExceptionally(failure);

@@ -1,5 +1,6 @@
 package dev.coracle.transport.grpc.internal.dial;
 
+import dev.coracle.node.transport.HostLookups;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.Waiting;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
@@ -31,8 +32,10 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,6 +85,8 @@ public final class Dialer {
 
     /** The actual IP addresses of members whose host names resolve elsewhere, by configured address. */
     private final Map<String, String> redirected = new HashMap<>();
+
+    private volatile Consumer<String> onForget = address -> {};
 
     private long cachedGeneration;
     private boolean closed;
@@ -135,16 +140,37 @@ public final class Dialer {
     }
 
     /** Routes calls for an address to {@code actual}; null restores normal name resolution. */
-    public synchronized void redirect(String address, @Nullable InetAddress actual) {
-        if (actual == null) {
-            redirected.remove(address);
-        } else {
-            redirected.put(address, actual.getHostAddress());
+    public void redirect(String address, @Nullable InetAddress actual) {
+        synchronized (this) {
+            if (actual == null) {
+                redirected.remove(address);
+            } else {
+                redirected.put(address, actual.getHostAddress());
+            }
         }
-        ManagedChannel stale = byAddress.remove(address);
-        if (stale != null) {
-            retire(stale);
+        forget(address);
+    }
+
+    /** Makes the next request to an address resolve it again and connect anew. Running calls may finish. */
+    public void forget(String address) {
+        synchronized (this) {
+            ManagedChannel stale = byAddress.remove(address);
+            if (stale != null) {
+                retire(stale);
+            }
         }
+        onForget.accept(address);
+    }
+
+    /** Sets who is told of {@link #forget}, since frame connections are not cached here. */
+    public void onForget(Consumer<String> listener) {
+        onForget = listener;
+    }
+
+    /** Finds the IP addresses that a new connection to an address would try. */
+    synchronized CompletableFuture<List<InetAddress>> resolve(String address) {
+        return HostLookups.SYSTEM.find(redirected.getOrDefault(
+                address, HostPort.parse(address, "address").host()));
     }
 
     /** Opens a dedicated channel, which the caller must shut down. */

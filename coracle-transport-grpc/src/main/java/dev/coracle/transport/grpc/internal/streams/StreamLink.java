@@ -234,6 +234,10 @@ public final class StreamLink extends PeerLink {
         } else {
             // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
             dialer.discard(attempt.target, attempt.channel);
+            if (verdict.code() == RefusalCode.RECEIVER) {
+                // That node would go on answering the requests that are meant for the peer.
+                dialer.forget(attempt.target);
+            }
             onRefused(attempt, verdict);
         }
     }

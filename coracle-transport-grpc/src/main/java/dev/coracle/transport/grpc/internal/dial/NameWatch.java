@@ -1,0 +1,95 @@
+package dev.coracle.transport.grpc.internal.dial;
+
+import dev.coracle.node.transport.HostPort;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Notices that a host name no longer leads to the IP address with which a connection was made. Requests name no receiver, and
+ * another member of the same cluster may have got that IP address. It would answer them for as long as the connection lasts.
+ * Thread-safe.
+ */
+public final class NameWatch {
+    private static final long CHECK_SECONDS = 2;
+
+    private record Connection(String address, InetAddress ip) {}
+
+    private final Consumer<Runnable> later;
+    private final Function<String, CompletableFuture<List<InetAddress>>> resolver;
+    private final Predicate<String> staysConnected;
+    private final Consumer<String> onMoved;
+
+    /** Each has one check that is scheduled or under way. */
+    private final Set<Connection> watched = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param staysConnected whether requests go to an address without further calls of {@link #onReached}
+     */
+    public NameWatch(ScheduledExecutorService timer, Dialer dialer, Predicate<String> staysConnected) {
+        this(
+                check -> {
+                    var unused = timer.schedule(check, CHECK_SECONDS, TimeUnit.SECONDS);
+                },
+                dialer::resolve,
+                staysConnected,
+                dialer::forget);
+    }
+
+    NameWatch(
+            Consumer<Runnable> later,
+            Function<String, CompletableFuture<List<InetAddress>>> resolver,
+            Predicate<String> staysConnected,
+            Consumer<String> onMoved) {
+        this.later = later;
+        this.resolver = resolver;
+        this.staysConnected = staysConnected;
+        this.onMoved = onMoved;
+    }
+
+    /** Notes where a request to {@code host:port} has arrived. */
+    public void onReached(String address, SocketAddress remote) {
+        if (remote instanceof InetSocketAddress socket && !socket.isUnresolved() && isName(address)) {
+            Connection connection = new Connection(address, socket.getAddress());
+            if (watched.add(connection)) {
+                later.accept(() -> check(connection));
+            }
+        }
+    }
+
+    private static boolean isName(String address) {
+        return NetUtil.createByteArrayFromIpAddressString(
+                        HostPort.parse(address, "address").host())
+                == null;
+    }
+
+    private void check(Connection connection) {
+        CompletableFuture<List<InetAddress>> lookup;
+        try {
+            lookup = resolver.apply(connection.address);
+        } catch (OutOfMemoryError noThread) {
+            lookup = CompletableFuture.completedFuture(List.of());
+        }
+        var unused = lookup.thenAccept(ips -> onResolved(connection, ips));
+    }
+
+    /** A name without any IP address proves nothing: the name server may be down. */
+    private void onResolved(Connection connection, List<InetAddress> ips) {
+        watched.remove(connection);
+        if (!ips.isEmpty() && !ips.contains(connection.ip)) {
+            onMoved.accept(connection.address);
+        } else if (staysConnected.test(connection.address) && watched.add(connection)) {
+            later.accept(() -> check(connection));
+        }
+    }
+}
