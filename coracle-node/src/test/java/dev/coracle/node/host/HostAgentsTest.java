@@ -24,6 +24,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Runs real nodes on the test's thread, with a clock that only the test moves. */
@@ -293,11 +294,43 @@ class HostAgentsTest {
         groups.get(1).inSnapshot = () -> {
             write(third);
             events.add("later");
-            now += third.restNanos(now);
+            now += 10_000_000_000L;
             write(third);
         };
         write(groups.get(0).hosted.snapshotWriter());
         assertThat(events).containsSubsequence("a writes", "b writes", "later", "c writes", "b closes", "a closes");
+    }
+
+    @Test
+    void stateMachinesThatBlockInWriteToLoseTheirPermits() throws InterruptedException {
+        elect("a", "b", "c");
+        groups.forEach(group -> group.node.snapshot(FAR, group.reply()));
+        run();
+        CompletableFuture<Boolean> gate = new CompletableFuture<>();
+        List<Thread> blocked = new ArrayList<>();
+        for (Group group : groups.subList(0, 2)) {
+            group.inSnapshot = gate::join;
+            Thread thread = new Thread(() -> write(group.hosted.snapshotWriter()));
+            int waiters = gate.getNumberOfDependents();
+            thread.start();
+            blocked.add(thread);
+            while (gate.getNumberOfDependents() == waiters || thread.getState() != Thread.State.WAITING) {
+                Thread.yield();
+            }
+        }
+        Agent third = groups.get(2).hosted.snapshotWriter();
+        for (int check = 0; check < 2; check++) {
+            write(third);
+            assertThat(events).doesNotContain("c writes");
+            now += third.restNanos(now);
+        }
+        write(third);
+        assertThat(events).contains("c writes");
+
+        gate.complete(true);
+        for (Thread thread : blocked) {
+            thread.join();
+        }
     }
 
     private void write(Agent snapshotWriter) {

@@ -17,6 +17,7 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +38,9 @@ public final class SnapshotWriter extends ApplicationAgent {
     private final SpscAtomicArrayQueue<SnapshotWork> work;
     private final SpscAtomicArrayQueue<SnapshotWork.Result> finished;
     private final Runnable wakeLoop;
+
+    /** See {@link #bytesWhileInApplication}. Changed for each write, so it uses opaque access, which costs nothing. */
+    private final AtomicLong applicationBytes = new AtomicLong(-1);
 
     public SnapshotWriter(
             NodeSettings settings,
@@ -59,6 +63,14 @@ public final class SnapshotWriter extends ApplicationAgent {
     /** Returns the work of the next turn, or null. Only the thread that runs this worker may call this. */
     public @Nullable SnapshotWork peek() {
         return work.peek();
+    }
+
+    /**
+     * While the state machine's {@code writeTo} runs its own code, returns how many bytes it has written. Returns -1 at all other
+     * times, also while it waits for the disk. Any thread may call this.
+     */
+    public long bytesWhileInApplication() {
+        return applicationBytes.getOpaque();
     }
 
     @Override
@@ -122,7 +134,12 @@ public final class SnapshotWriter extends ApplicationAgent {
         try (StateMachine.PinnedSnapshot state = pinned.state;
                 SnapshotStore.Sink sink = store.create(group, pinned.metadata)) {
             out = new CountedOutput(sink.data());
-            state.writeTo(out);
+            applicationBytes.setOpaque(0);
+            try {
+                state.writeTo(out);
+            } finally {
+                applicationBytes.setOpaque(-1);
+            }
             // Clear an interrupt flag that the state machine may have set, since it could close the store's files.
             Thread.interrupted();
             out.flush();
@@ -154,15 +171,19 @@ public final class SnapshotWriter extends ApplicationAgent {
         @Override
         public void write(int value) throws IOException {
             requireNotAbandoned();
+            applicationBytes.setOpaque(-1);
             out.write(value);
             bytes++;
+            applicationBytes.setOpaque(bytes);
         }
 
         @Override
         public void write(byte[] source, int offset, int length) throws IOException {
             requireNotAbandoned();
+            applicationBytes.setOpaque(-1);
             out.write(source, offset, length);
             bytes += length;
+            applicationBytes.setOpaque(bytes);
         }
     }
 
