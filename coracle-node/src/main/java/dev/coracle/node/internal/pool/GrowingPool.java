@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A pool for agents that may block. It starts up to a base number of workers as soon as they are needed. While agents
- * wait, it replaces workers that are stuck in one turn, up to a maximum. A long queue alone starts no worker, since more
- * threads do not help a busy processor. Surplus workers end when they are no longer needed.
+ * wait, it replaces workers that are stuck in one turn, or that spend their turns waiting, up to a maximum. A long queue
+ * alone starts no worker, since more threads do not help a busy processor. Surplus workers end when they are no longer needed.
  *
  * <p>The <em>timekeeper</em> is one further thread. It runs no agents, so it can fire timers and start workers while all
  * workers are blocked. It sleeps without a time limit while there is no timer and no agent waits.
@@ -31,7 +31,10 @@ public final class GrowingPool extends AgentPool {
     /** A turn that has computed for this many looks, two seconds, counts as blocked. */
     private static final int HUNG_LOOKS = 400;
 
-    /** How many workers may be replaced that compute or wait for a monitor, which may be mere overload. */
+    /** Selects the latest eight looks from a worker's history. */
+    private static final int RECENT_LOOKS = 0xff;
+
+    /** How many workers may be replaced that compute, which may be mere overload. */
     private static final int MAX_COMPUTING = 8;
 
     /** How long the pool waits before it repeats a step of its own that has failed. */
@@ -169,7 +172,9 @@ public final class GrowingPool extends AgentPool {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        return LOOK_NANOS + (waiting.readyNanos - lookedNanos > 0 ? waiting.readyNanos : lookedNanos);
+        // A pool that had to grow looks even if agents wait only briefly, or it would stop short of what they need.
+        boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
+        return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
 
     private void wakeTimekeeperBy(long deadlineNanos) {
@@ -232,15 +237,15 @@ public final class GrowingPool extends AgentPool {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // A turn that was found to compute may block later.
-                worker.examined &= worker.waits || Integer.bitCount(worker.looks) > 1;
+                // A long turn that was found to wait is not examined again.
+                worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
     }
 
     private @Nullable Worker unexamined() {
         for (int i = 0; i < workers.size(); i++) {
-            if (workers.get(i).looks >= LONG_LOOKS && !workers.get(i).examined) {
+            if (!workers.get(i).examined) {
                 return workers.get(i);
             }
         }
@@ -252,9 +257,12 @@ public final class GrowingPool extends AgentPool {
         int computing = 0;
         for (int i = 0; i < workers.size(); i++) {
             Worker worker = workers.get(i);
+            if (worker.isWaiting()) {
+                continue;
+            }
             if (worker.looks < LONG_LOOKS) {
                 free++;
-            } else if (!worker.waits && worker.looks < HUNG_LOOKS) {
+            } else if (worker.looks < HUNG_LOOKS) {
                 computing++;
             }
         }
@@ -294,7 +302,8 @@ public final class GrowingPool extends AgentPool {
         int free = 0;
         for (int i = 0; i < workers.size(); i++) {
             Worker worker = workers.get(i);
-            if (worker.taken == null || now - worker.takenNanos < LONG_LOOKS * LOOK_NANOS) {
+            boolean available = worker.taken == null || now - worker.takenNanos < LONG_LOOKS * LOOK_NANOS;
+            if (available && !worker.oftenWaits()) {
                 free++;
             }
         }
@@ -348,37 +357,47 @@ public final class GrowingPool extends AgentPool {
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // The agent that this worker has taken and not yet settled, and since when.
+        // The agent that this worker has taken and not yet settled, and when it last looked for one.
         private @Nullable Handle taken;
         private long takenNanos;
 
-        // What the timekeeper knows about the current turn.
+        /** Set by the worker without the lock. A wait for the pool's own lock is no reason to grow. */
+        private volatile boolean inTurn;
+
+        /** The number of looks during the current turn. */
         private int looks;
-        private boolean examined;
-        private boolean waits;
+
+        /** Whether {@link #history} includes the latest look. */
+        private boolean examined = true;
+
+        /** One bit for each look, set if the worker was waiting. The lowest is the latest. It spans turns, which may be short. */
+        private int history;
 
         Worker() {
             BooleanSupplier step = this::step;
             thread = threads.newThread(() -> repeat(step));
         }
 
-        /** Finds out whether a long turn sleeps, waits or is in a system call. Called without the lock. */
+        /** Adds the latest look to the history. Called without the lock. */
         void examine() {
-            boolean found = true;
+            boolean waits = false;
             try {
-                Thread.State state = thread.getState();
-                if (state == Thread.State.RUNNABLE) {
-                    StackTraceElement[] stack = thread.getStackTrace();
-                    found = stack.length > 0 && stack[0].isNativeMethod();
-                } else {
-                    found = state != Thread.State.BLOCKED;
-                }
+                waits = inTurn && ThreadActivity.isWaiting(thread);
             } finally {
                 synchronized (lock) {
-                    examined = looks >= LONG_LOOKS;
-                    waits = examined && found;
+                    examined = true;
+                    history = (history << 1 | (waits ? 1 : 0)) & RECENT_LOOKS;
                 }
             }
+        }
+
+        boolean oftenWaits() {
+            return Integer.bitCount(history) >= LONG_LOOKS;
+        }
+
+        /** Whether this worker is waiting now, and not just by chance. */
+        boolean isWaiting() {
+            return (history & 1) != 0 && (looks >= LONG_LOOKS || oftenWaits());
         }
 
         private boolean step() {
@@ -393,14 +412,15 @@ public final class GrowingPool extends AgentPool {
                     settle(taken);
                     taken = null;
                     looks = 0;
-                    examined = false;
-                    waits = false;
                     long timerNanos = untilTimer(now);
                     if (timerNanos < FOREVER_NANOS) {
                         wakeTimekeeperBy(now + timerNanos);
                     }
+                } else if (now - takenNanos >= keepAliveNanos) {
+                    // It has been idle for long, so the agents that made it wait do not need it.
+                    history = 0;
                 }
-                if ((closed && first == null) || hasSurplus(now)) {
+                if ((closed && first == null) || (!oftenWaits() && hasSurplus(now))) {
                     setIdle(false);
                     workers.remove(this);
                     if (first != null) {
@@ -421,7 +441,9 @@ public final class GrowingPool extends AgentPool {
             } else {
                 // The flag would close any file that the agent uses on this thread.
                 Thread.interrupted();
+                inTurn = true;
                 taken.turn(Integer.MAX_VALUE);
+                inTurn = false;
             }
             return true;
         }

@@ -18,6 +18,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
@@ -49,7 +50,12 @@ class AgentPoolTest {
     /** Agents block on this until the test opens it. */
     private final CompletableFuture<Boolean> gate = new CompletableFuture<>();
 
-    private Clock clock = time::get;
+    private final AtomicLong clockReads = new AtomicLong();
+
+    private Clock clock = () -> {
+        clockReads.incrementAndGet();
+        return time.get();
+    };
     private AgentPool pool;
     private Runnable closePool = () -> {};
 
@@ -521,6 +527,72 @@ class AgentPoolTest {
         passTimeUntil(() -> liveThreads() == 1 + 2);
         other.wake.run();
         other.awaitCalls(2);
+    }
+
+    @Test
+    void agentsThatWaitForOneMonitorAreReplacedLikeOthersThatBlock() {
+        startGrowing(2, 64);
+        Object connection = new Object();
+        for (int i = 0; i < 32; i++) {
+            new Probe()
+                    .does(() -> {
+                        synchronized (connection) {
+                            gate.join();
+                        }
+                    })
+                    .add();
+        }
+        Probe other = new Probe().add();
+        // These looks are too few for a turn to count as hung.
+        for (int look = 0; look < 300 && other.calls.get() == 0; look++) {
+            lookOnce();
+        }
+        assertThat(other.calls).hasValue(1);
+    }
+
+    @Test
+    void workersThatWaitInShortTurnsAreReplacedAndStayWhileTheyAreNeeded() {
+        startGrowing(2, 64);
+        AtomicReference<CompletableFuture<Boolean>> database = new AtomicReference<>(new CompletableFuture<>());
+        AtomicInteger waiting = new AtomicInteger();
+        for (int i = 0; i < 16; i++) {
+            Probe probe = new Probe();
+            probe.work = () -> {
+                CompletableFuture<Boolean> answer = database.get();
+                waiting.incrementAndGet();
+                CompletableFuture.anyOf(answer, gate).join();
+                return 1;
+            };
+            probe.add();
+        }
+        // Each turn lasts for two looks, and so is never long.
+        int underWay = 0;
+        for (int turn = 0; turn < 60; turn++) {
+            lookOnce();
+            lookOnce();
+            underWay = waiting.getAndSet(0);
+            int expected = underWay;
+            database.getAndSet(new CompletableFuture<>()).complete(true);
+            await(() -> waiting.get() >= expected);
+        }
+        assertThat(underWay).isEqualTo(16);
+        assertThat(threads).hasSizeLessThanOrEqualTo(1 + 16 + 2);
+    }
+
+    /** Lets the time for one look pass, and waits until the timekeeper has acted on it and all workers wait. */
+    private void lookOnce() {
+        awaitAllWaiting();
+        long before = clockReads.get();
+        time.addAndGet(GrowingPool.LOOK_NANOS);
+        await(() -> {
+            LockSupport.unpark(threads.get(0));
+            return clockReads.get() > before + 1;
+        });
+        awaitAllWaiting();
+    }
+
+    private void awaitAllWaiting() {
+        await(() -> threads.stream().noneMatch(each -> each.getState() == Thread.State.RUNNABLE));
     }
 
     @Test
