@@ -1,7 +1,8 @@
 package dev.coracle.internal.request;
 
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -21,8 +22,11 @@ public final class OverrunWatchdog {
 
     private final Route route;
 
-    /** At most one per thread. Whoever removes a request must complete it. Guarded by this, like {@link #scheduled}. */
-    private final List<Request> running = new ArrayList<>();
+    /**
+     * May hold all open queries of a host's own client. Whoever removes a request must complete it. Guarded by this, like
+     * {@link #scheduled}.
+     */
+    private final Set<Request> running = new LinkedHashSet<>();
 
     private boolean scheduled;
 
@@ -68,7 +72,7 @@ public final class OverrunWatchdog {
             overdue = running.stream()
                     .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)
                     .toList();
-            running.removeAll(overdue);
+            overdue.forEach(running::remove);
             reschedule = !running.isEmpty();
             scheduled = reschedule;
         }
