@@ -168,12 +168,11 @@ public final class HostClient implements AutoCloseable {
                 world.clock(),
                 caller,
                 worker,
-                threads.dependents());
+                threads.codecs());
         ClientOrigin origin = new ClientOrigin(root, new CallbackDispatcher(threads, builder.callbackExecutor));
         rootRequests = new PendingRequests(origin, MAX_OPERATOR_BYTES, timeout);
         calls = new OperatorCalls(root.cluster(), caller, worker, origin, timeout);
-        groups = new GroupClients(
-                origin, caller, worker, threads.reserved().dependents(), builder.maxPendingBytes, timeout);
+        groups = new GroupClients(origin, caller, worker, threads.codecs(), builder.maxPendingBytes, timeout);
         administration = new GroupAdministration(calls, groups, caller);
         nonces = world.random()::nextLong;
     }

@@ -233,7 +233,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 world.clock(),
                 caller,
                 worker,
-                world.threads().dependents());
+                world.threads().codecs());
         ClientOrigin origin =
                 new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
         OperatorCalls operatorCalls =
@@ -241,7 +241,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         administratorCheck = operatorCalls::checkAdministrator;
         members = () -> route.members().members();
         Runnable closeGroup = caller instanceof StoreCaller store
-                ? new HostedStoreRoute(route, store, worker, world.threads().dependents())::close
+                ? new HostedStoreRoute(route, store, worker, world.threads().codecs())::close
                 : () -> {};
         onClose = () -> {
             operatorCalls.close();

@@ -66,6 +66,14 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         Executor dependents();
 
         /**
+         * Runs the application's codecs for requests and replies. These must go on however many callbacks block, so by default
+         * this is the executor of {@link #reserved}. It must not block or run a task directly.
+         */
+        default Executor codecs() {
+            return reserved().dependents();
+        }
+
+        /**
          * The same threads, but with {@link #dependents} that the application's callbacks do not share. For the member or
          * client of a library, such as the store, whose own steps must not wait for those. By default these threads, as suits
          * a simulation.

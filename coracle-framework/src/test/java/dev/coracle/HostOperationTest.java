@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -84,6 +85,47 @@ class HostOperationTest {
         IntStream.rangeClosed(1, 3)
                 .forEach(number ->
                         hosts.get(number).replica("audit").orElseThrow().close());
+    }
+
+    @Test
+    void callbacksThatHoldAllTheirThreadsStopNoRequest() throws Exception {
+        hosts.startThree(HostOperationTest::groups);
+        CompletableFuture<Boolean> gate = new CompletableFuture<>();
+        AtomicInteger blocked = new AtomicInteger();
+        RaftClient<Long, Long> audit = hosts.get(1).client("audit", SUM);
+        try (HostClient remote = client()) {
+            // One more than the pool has threads, so that a callback waits in its queue.
+            CompletableFuture<Long> first = audit.propose(0L);
+            for (int i = 0; i <= 256; i++) {
+                var unused = first.thenRunAsync(() -> {
+                    blocked.incrementAndGet();
+                    gate.join();
+                });
+            }
+            until("all threads block", () -> blocked.get() == 256);
+
+            long total = 0;
+            for (int leader = 1; leader <= 2; leader++) {
+                Raft<?, ?, ?> replica = hosts.get(leader).replica("audit").orElseThrow();
+                until("host " + leader + " leads", () -> {
+                    // A derived future would wait for a callback.
+                    CompletableFuture<?> transfer = replica.transferLeadership(replica.id());
+                    until("the transfer ends", transfer::isDone);
+                    return replica.isLeader();
+                });
+                assertThat(audit.openSession().join().propose(1L).join()).isEqualTo(++total);
+                assertThat(remote.client("audit", SUM)
+                                .openSession()
+                                .join()
+                                .propose(1L)
+                                .join())
+                        .isEqualTo(++total);
+                assertThat(audit.query(0L).join()).isEqualTo(total);
+            }
+            assertThat(blocked).hasValue(256);
+        } finally {
+            gate.complete(true);
+        }
     }
 
     @Test

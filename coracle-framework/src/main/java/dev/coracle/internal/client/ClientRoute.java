@@ -42,7 +42,7 @@ public final class ClientRoute extends Route {
     private final Clock clock;
     private final Caller caller;
     private final World.Worker worker;
-    private final Executor callbacks;
+    private final Executor codecs;
     private final LostQueries lostQueries;
     private final AtomicBoolean searchRequested = new AtomicBoolean();
 
@@ -84,13 +84,13 @@ public final class ClientRoute extends Route {
             Clock clock,
             Caller caller,
             World.Worker worker,
-            Executor callbacks) {
+            Executor codecs) {
         this.cluster = new ClusterBinding(seeds, clusterName, clock, caller, worker);
         this.noLeaderReason = String.join(", ", seeds) + ": no member has reported a leader yet";
         this.clock = clock;
         this.caller = caller;
         this.worker = worker;
-        this.callbacks = callbacks;
+        this.codecs = codecs;
         this.lostQueries = new LostQueries(repeatsLostQueries);
         this.lastSearchNanos = clock.nanoTime() - SEARCH_INTERVAL_NANOS;
     }
@@ -286,7 +286,7 @@ public final class ClientRoute extends Route {
                 return;
             }
         }
-        ClientTarget next = new ClientTarget(reply, this, caller, callbacks);
+        ClientTarget next = new ClientTarget(reply, this, caller, codecs);
         targets.add(next);
         if (closed) {
             next.close();

@@ -56,7 +56,7 @@ final class ClientTarget {
         volatile boolean abandoned;
 
         Call(Attempt<?> attempt, long retryAfterNanos) {
-            super(callbacks);
+            super(codecs);
             this.attempt = attempt;
             this.retryAfterNanos = retryAfterNanos;
         }
@@ -80,7 +80,7 @@ final class ClientTarget {
     private final boolean relays;
     private final ClientRoute route;
     private final Caller caller;
-    private final Executor callbacks;
+    private final Executor codecs;
 
     /** The thread that removes a call reports its outcome to the attempt. */
     private final PendingCalls<Call> pending = new PendingCalls<>();
@@ -107,13 +107,13 @@ final class ClientTarget {
     /** Whether the member led at the last ping, so that a query may have begun since. False if it cannot tell of queries. */
     private boolean mayBeginQueries;
 
-    ClientTarget(MembersReply found, ClientRoute route, Caller caller, Executor callbacks) {
+    ClientTarget(MembersReply found, ClientRoute route, Caller caller, Executor codecs) {
         this.found = found;
         this.relays = !found.isFromLeader();
         this.mayBeginQueries = mayBeginQueries(found);
         this.route = route;
         this.caller = caller;
-        this.callbacks = callbacks;
+        this.codecs = codecs;
         this.lastTickNanos = route.nanoTime();
     }
 

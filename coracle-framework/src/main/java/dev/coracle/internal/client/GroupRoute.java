@@ -234,11 +234,16 @@ final class GroupRoute extends Route implements GroupLocator.Client {
 
         @Override
         public void run() {
-            if (nanoTime() - attempt.deadlineNanos() < 0) {
-                attempt.onReply(reply, leader);
-            } else {
+            if (isOverdue()) {
                 abandon();
+            } else {
+                attempt.onReply(reply, leader);
             }
+        }
+
+        @Override
+        public boolean isOverdue() {
+            return nanoTime() - attempt.deadlineNanos() >= 0;
         }
 
         @Override

@@ -50,7 +50,7 @@ final class HostRoute extends Route implements RequestOrigin {
         this.caller = caller;
         this.timer = timer;
         this.timing = timing;
-        queries = new HostQueries(this, slot.threads().threads().dependents(), timing.electionNanos());
+        queries = new HostQueries(this, slot.threads().threads().codecs(), timing.electionNanos());
     }
 
     @Override
@@ -109,7 +109,7 @@ final class HostRoute extends Route implements RequestOrigin {
         if (local != null && (leader == RawNode.NONE || leader == host.id())) {
             ApplicationQueue queue = slot.threads().queue();
             Caller here = new LocalCaller(new ReplicaCalls(local.calls(), queue));
-            target = new HostQueries.Target(host.id(), "", 0, new ReplicaCaller(here, queue));
+            target = new HostQueries.Target(host.id(), "", 0, new ReplicaCaller(here, queue, timing.clock()));
         } else {
             target = otherReplica(leader);
         }
@@ -154,7 +154,7 @@ final class HostRoute extends Route implements RequestOrigin {
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
             return;
         }
-        new RemoteReply(slot.threads().threads().dependents()) {
+        new RemoteReply(slot.threads().threads().codecs()) {
             @Override
             protected void onReply(byte[] reply) {
                 attempt.onReply(reply, RawNode.NONE);
@@ -219,6 +219,11 @@ final class HostRoute extends Route implements RequestOrigin {
                 @Override
                 public void run() {
                     attempt.onReply(response, RawNode.NONE);
+                }
+
+                @Override
+                public boolean isOverdue() {
+                    return nanoTime() - deadlineNanos >= 0;
                 }
 
                 @Override

@@ -111,15 +111,13 @@ public final class ReplicaFactory {
         if (type != null && type.isService()) {
             World.Threads own = pools.forGroup(group, reserved).reserved();
             return new GroupThreads(
-                    own,
-                    guard.protect(new CallbackDispatcher(own, null)),
-                    new ApplicationQueue(own.dependents(), timer));
+                    own, guard.protect(new CallbackDispatcher(own, null)), new ApplicationQueue(own.codecs(), timer));
         }
         World.Threads threads = pools.forGroup(group, reserved);
         return new GroupThreads(
                 threads,
                 reserved ? newCallbacks(threads) : sharedCallbacks,
-                new ApplicationQueue(threads.dependents(), timer));
+                new ApplicationQueue(threads.codecs(), timer));
     }
 
     /** Warns of skipped entries that name no recorded group. A joining host may still learn of theirs. */
@@ -223,7 +221,7 @@ public final class ReplicaFactory {
                 storage,
                 new ReplicaContacts(root.contacts(), row),
                 view,
-                new ReplicaCaller(view, queue),
+                new ReplicaCaller(view, queue, clock),
                 new ReplicaVersions(settings.version(), root.versions(), rootGate));
     }
 
@@ -233,7 +231,7 @@ public final class ReplicaFactory {
                 slot,
                 rootNode,
                 root.contacts(),
-                new ReplicaCaller(network, slot.threads().queue()),
+                new ReplicaCaller(network, slot.threads().queue(), clock),
                 timer,
                 Timing.of(host, clock));
         return new LocalClient(

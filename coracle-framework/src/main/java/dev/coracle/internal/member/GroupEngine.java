@@ -112,7 +112,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         joiners = new PendingJoiners(contacts);
 
         route = new MemberRoute(
-                node, this::taskContext, context.dialect().foreignLeaders(), timer, timing, threads.dependents());
+                node, this::taskContext, context.dialect().foreignLeaders(), timer, timing, threads.codecs());
         requests = new PendingRequests(
                 new MemberOrigin(route, resources.callbacks, node, view, counters),
                 settings.maxPendingBytes,

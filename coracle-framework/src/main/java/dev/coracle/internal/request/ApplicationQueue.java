@@ -23,11 +23,16 @@ public final class ApplicationQueue {
     public static final String BLOCKED =
             "the group's codec or command check has not returned for a second; they must not block";
 
-    /** Exactly one of the methods is called. */
+    /** Either {@link #run} or {@link #abandon} is called, once. */
     public interface Task {
         void run();
 
         void abandon();
+
+        /** Whether the task is to be abandoned because its deadline has passed. Checked once a second while it waits. */
+        default boolean isOverdue() {
+            return false;
+        }
     }
 
     private final Executor executor;
@@ -97,6 +102,11 @@ public final class ApplicationQueue {
         watched.set(false);
         if ((seen != null && seen.equals(running)) || timer.isClosed()) {
             for (Task task = tasks.poll(); task != null; task = tasks.poll()) {
+                task.abandon();
+            }
+        }
+        for (Task task : tasks) {
+            if (task.isOverdue() && tasks.remove(task)) {
                 task.abandon();
             }
         }

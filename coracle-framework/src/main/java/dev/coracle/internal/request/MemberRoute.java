@@ -18,7 +18,7 @@ public final class MemberRoute extends Route {
     private final ForeignLeaders foreign;
     private final RequestTimer timer;
     private final Timing timing;
-    private final Executor callbacks;
+    private final Executor codecs;
 
     public MemberRoute(
             NodeSlot node,
@@ -26,13 +26,13 @@ public final class MemberRoute extends Route {
             ForeignLeaders foreign,
             RequestTimer timer,
             Timing timing,
-            Executor callbacks) {
+            Executor codecs) {
         this.node = node;
         this.context = context;
         this.foreign = foreign;
         this.timer = timer;
         this.timing = timing;
-        this.callbacks = callbacks;
+        this.codecs = codecs;
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class MemberRoute extends Route {
             return;
         }
         CompletableFuture<byte[]> sent = TaskCalls.send(local.caller(), 0, address, attempt.task(), false, leftNanos);
-        new RemoteReply(callbacks) {
+        new RemoteReply(codecs) {
             @Override
             protected void onReply(byte[] reply) {
                 attempt.onReply(reply, leader);

@@ -35,7 +35,8 @@ final class RealPools implements World.Pools {
 
     @Override
     public World.Threads forGroup(String group, boolean reserved) {
-        return new GroupThreads(group, reserved, task -> pools.execute(Kind.CALLBACK, task));
+        return new GroupThreads(
+                group, reserved, task -> pools.execute(Kind.CALLBACK, task), task -> pools.execute(Kind.CODEC, task));
     }
 
     @Override
@@ -57,11 +58,13 @@ final class RealPools implements World.Pools {
         private final String group;
         private final boolean reserved;
         private final Executor dependents;
+        private final Executor codecs;
 
-        GroupThreads(String group, boolean reserved, Executor dependents) {
+        GroupThreads(String group, boolean reserved, Executor dependents, Executor codecs) {
             this.group = group;
             this.reserved = reserved;
             this.dependents = dependents;
+            this.codecs = codecs;
         }
 
         @Override
@@ -120,8 +123,14 @@ final class RealPools implements World.Pools {
         }
 
         @Override
+        public Executor codecs() {
+            return codecs;
+        }
+
+        @Override
         public World.Threads reserved() {
-            return new GroupThreads(group, reserved, unshared.reserved().dependents());
+            Executor steps = unshared.reserved().dependents();
+            return new GroupThreads(group, reserved, steps, steps);
         }
 
         @Override
