@@ -5,7 +5,7 @@ import java.lang.management.ThreadInfo;
 
 /** Tells whether another thread needs a processor at this moment. */
 final class ThreadActivity {
-    /** False once the module {@code java.management} has turned out to be missing. */
+    /** False once the module {@code java.management} has turned out to be missing or unusable. */
     private static volatile boolean managed = true;
 
     private ThreadActivity() {}
@@ -23,7 +23,7 @@ final class ThreadActivity {
             try {
                 ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
                 return info != null && info.isInNative();
-            } catch (LinkageError | SecurityException e) {
+            } catch (LinkageError | InternalError | RuntimeException e) {
                 managed = false;
             }
         }
