@@ -105,8 +105,8 @@ public final class ApplicationQueue {
                 task.abandon();
             }
         }
-        for (Task task : tasks) {
-            if (task.isOverdue() && tasks.remove(task)) {
+        for (Task task : tasks.stream().filter(Task::isOverdue).toList()) {
+            if (tasks.remove(task)) {
                 task.abandon();
             }
         }
