@@ -112,7 +112,8 @@ class RaftHostLongTest {
 
         hosts.get(1).close();
         RaftHost first = hosts.start(1, upgraded.apply(hosts.first(1)));
-        assertThat(Hosts.awaitStop(hosts.get(2), "new")).contains("no type \"newer\"");
+        // The group is declared only when a majority has its type.
+        assertThat(first.replica("new")).isEmpty();
         assertThatThrownBy(
                         () -> first.client("orders", subtracting).propose(-1L).join())
                 .hasMessageContaining("application version 1");
@@ -122,6 +123,9 @@ class RaftHostLongTest {
                     .awaitLeaders(PATIENCE)
                     .join();
             assertThat(first.client("new", newer).propose(1L).join()).isEqualTo(number - 1);
+            if (number == 2) {
+                assertThat(Hosts.awaitStop(hosts.get(3), "new")).contains("no type \"newer\"");
+            }
         }
 
         assertThat(first.client("orders", subtracting).propose(-1L).join()).isEqualTo(-1);
