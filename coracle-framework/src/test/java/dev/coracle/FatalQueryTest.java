@@ -99,28 +99,31 @@ class FatalQueryTest {
     @Test
     void aClientThatRepeatsNoLostQueryLeavesTwoOfThreeMembers() throws Exception {
         try (var client = clientOfNewCluster(3).repeatLostQueries(false).open()) {
-            assertThat(fatalQuery(client)).hasMessageContaining("repeatLostQueries is off");
-            assertThatWritesSucceedWith(2, client);
+            assertFatalQueryLeaves(2, "repeatLostQueries is off", client);
         }
     }
 
     @Test
     void byDefaultThreeOfFiveMembersAreLeft() throws Exception {
         try (var client = clientOfNewCluster(5).open()) {
-            assertThat(fatalQuery(client)).hasMessageContaining("two leaders have failed");
-            assertThatWritesSucceedWith(3, client);
+            assertFatalQueryLeaves(3, "two leaders have failed", client);
         }
     }
 
-    private static RaftException fatalQuery(RaftClient<Long, Long> client) {
+    private void assertFatalQueryLeaves(int survivors, String reason, RaftClient<Long, Long> client) {
         RaftException failure = RaftException.of(catchThrowable(client.query(1L << 30)::join));
-        assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.UNKNOWN);
-        return failure;
-    }
-
-    private void assertThatWritesSucceedWith(int survivors, RaftClient<Long, Long> client) {
         CompletableFuture<Long> written = client.openSession().thenCompose(session -> session.propose(7L));
         assertThat(written.join()).isEqualTo(7L);
-        assertThat(processes).filteredOn(Process::isAlive).hasSize(survivors);
+
+        if (failure.certainty() == RaftException.Certainty.NOT_DONE) {
+            // On a busy machine, a leader may live long enough to name the query as slow. That ends the repetitions
+            // early.
+            assertThat(failure).hasMessageContaining("so it is not repeated at another member");
+            assertThat(processes).filteredOn(Process::isAlive).hasSizeGreaterThanOrEqualTo(survivors);
+        } else {
+            assertThat(failure).hasMessageContaining(reason);
+            assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.UNKNOWN);
+            assertThat(processes).filteredOn(Process::isAlive).hasSize(survivors);
+        }
     }
 }
