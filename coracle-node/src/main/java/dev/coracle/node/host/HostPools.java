@@ -38,7 +38,7 @@ public final class HostPools implements AutoCloseable {
         SLOW(3, MAX_THREADS),
         /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
         RESERVED(2, 64),
-        /** The codecs and checks of requests and replies. Each group takes one thread at most. */
+        /** The codecs and checks of requests and replies, through one queue for each group. */
         CODEC(2, MAX_THREADS),
         /** The callbacks of futures. */
         CALLBACK(2, 256);
