@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The events of a block of consecutive revisions, sorted by key. Immutable.
+ * The events of a block of consecutive revisions, or of one large revision, sorted by key. Immutable.
  *
  * <p>A watch that is behind uses it to skip the revisions of other spans. If each watch looked at every event, many watches
  * would fall further behind under load, until their revisions are compacted.
@@ -22,11 +22,11 @@ final class EventIndex {
     private static final int MAX_EVENTS = 8192;
 
     /** Empty if the block has too many events. */
-    private final List<Event> byKey = new ArrayList<>(REVISIONS);
+    private final List<Event> byKey = new ArrayList<>();
 
-    /** Indexes the block that begins at revision {@code first}. The history must have all of it. */
-    EventIndex(History history, long first) {
-        for (long revision = first; revision < first + REVISIONS; revision++) {
+    /** Indexes {@code count} revisions of one block, from {@code first} on. The history must have all of them. */
+    EventIndex(History history, long first, int count) {
+        for (long revision = first; revision < first + count; revision++) {
             List<Event> events = history.eventsAt(revision);
             if (byKey.size() + events.size() > MAX_EVENTS) {
                 byKey.clear();
@@ -45,6 +45,12 @@ final class EventIndex {
             untouched.clear((int) (byKey.get(i).revision() % REVISIONS));
         }
         return untouched;
+    }
+
+    /** Whether an indexed revision may have an event in a span. */
+    boolean mayTouch(Span span) {
+        int first = firstFrom(span.key());
+        return byKey.isEmpty() || (first < byKey.size() && span.contains(key(byKey.get(first))));
     }
 
     /** The position of the first event whose key is not below {@code key}. */

@@ -10,6 +10,9 @@ public final class EventScan {
     /** A watch that is at most so many revisions behind does without the index, which then need not be built. */
     private static final int NEAR_REVISIONS = 32;
 
+    /** A revision with more events gets an index of its own, since its block may be unfinished or too large for one. */
+    private static final int FEW_EVENTS = 16;
+
     private final History history;
     private final Span span;
 
@@ -31,6 +34,11 @@ public final class EventScan {
             EventIndex index = history.newest() - revision > NEAR_REVISIONS ? history.index(block) : null;
             untouched = index == null ? new BitSet(0) : index.untouched(span);
         }
-        return untouched.get(position) ? List.of() : history.eventsAt(revision);
+        if (untouched.get(position)) {
+            return List.of();
+        }
+        List<Event> events = history.eventsAt(revision);
+        EventIndex own = events.size() > FEW_EVENTS ? history.indexOfOne(revision) : null;
+        return own == null || own.mayTouch(span) ? events : List.of();
     }
 }

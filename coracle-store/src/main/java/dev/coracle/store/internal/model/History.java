@@ -28,7 +28,10 @@ public final class History {
         final long wide;
         final long padding;
 
-        /** The index of the block that begins here, once a reader has needed it. Readers that race build equal ones. */
+        /**
+         * The index of the block that begins here, or else of this revision alone, once a reader has needed it. Readers that race
+         * build equal ones.
+         */
         volatile @Nullable EventIndex index;
 
         Revision(Keyspace keys, List<Event> events, long total, Footprint sum) {
@@ -145,11 +148,23 @@ public final class History {
         if (first < oldest || newest - first < EventIndex.REVISIONS - 1) {
             return null;
         }
+        return indexAt(first, EventIndex.REVISIONS);
+    }
+
+    /** The index of one revision, or null if a block begins there. */
+    @Nullable
+    EventIndex indexOfOne(long revision) {
+        return revision % EventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
+    }
+
+    private EventIndex indexAt(long first, int count) {
         Revision owner = at(first);
-        if (owner.index == null) {
-            owner.index = new EventIndex(this, first);
+        EventIndex index = owner.index;
+        if (index == null) {
+            index = new EventIndex(this, first, count);
+            owner.index = index;
         }
-        return owner.index;
+        return index;
     }
 
     /** An event of the oldest revision has no previous entry, because a snapshot does not keep that. */

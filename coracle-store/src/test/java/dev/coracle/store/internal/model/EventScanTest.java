@@ -80,7 +80,7 @@ class EventScanTest {
     }
 
     @Test
-    void aBlockThatIsTooLargeToSortIsReadWhole() {
+    void aBlockThatIsTooLargeToSortIsSearchedOneRevisionAtATime() {
         for (int i = 0; i < 600; i++) {
             List<Op> puts = new ArrayList<>();
             for (int k = 0; k < 40; k++) {
@@ -89,6 +89,12 @@ class EventScanTest {
             store.write(puts.toArray(Op[]::new));
         }
 
+        EventScan scan = new EventScan(store.state.history(), Span.of("key7"));
+
         assertThat(read(Span.of("key7"), 1)).hasSize(24);
+        assertThat(LongStream.rangeClosed(1, store.state.revision())
+                        .filter(revision -> !scan.eventsAt(revision).isEmpty()))
+                .as("the revisions with the key, and the first of each block")
+                .hasSizeBetween(24, 26);
     }
 }
