@@ -19,6 +19,8 @@ module dev.coracle.transport.grpc {
     exports dev.coracle.transport.grpc;
     exports dev.coracle.transport.grpc.internal.bundles to
             dev.coracle.testkit;
+    exports dev.coracle.transport.grpc.internal.dial to
+            dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.wire to
             dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.port to

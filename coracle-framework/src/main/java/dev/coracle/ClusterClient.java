@@ -3,9 +3,7 @@ package dev.coracle;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.BackupReceiver;
 import dev.coracle.internal.client.ClientOrigin;
-import dev.coracle.internal.client.ClientRoute;
 import dev.coracle.internal.client.OperatorCalls;
-import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.PendingRequests;
@@ -109,25 +107,24 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    private final ClientRoute route;
+    private final ClientOrigin origin;
     private final PendingRequests requests;
     private final OperatorCalls calls;
 
     private ClusterClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
-        route = new ClientRoute(
-                builder.addresses,
-                builder.clusterName,
-                /* repeatsLostQueries= */ true,
-                world.clock(),
+        origin = new ClientOrigin(
+                new ClientOrigin.Options(
+                        builder.addresses,
+                        builder.clusterName,
+                        /* repeatsLostQueries= */ true,
+                        builder.callbackExecutor),
+                world,
                 caller,
-                worker,
-                world.threads().dependents());
-
-        ClientOrigin side = new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
-        requests = new PendingRequests(side, MAX_PENDING_BYTES, builder.requestTimeout);
-        calls = new OperatorCalls(route.cluster(), caller, worker, side, builder.requestTimeout);
+                worker);
+        requests = new PendingRequests(origin, MAX_PENDING_BYTES, builder.requestTimeout);
+        calls = new OperatorCalls(origin.cluster(), caller, worker, origin, builder.requestTimeout);
     }
 
     /** Begins to configure a client. */
@@ -188,7 +185,7 @@ public final class ClusterClient implements AutoCloseable {
      * and if that member's version does not tell. Asks nobody.
      */
     public Optional<ClusterKind> kind() {
-        return Optional.of(route.members().kind())
+        return Optional.of(origin.members().kind())
                 .filter(kind -> !kind.isEmpty())
                 .map(ClusterKind::new);
     }
@@ -221,13 +218,13 @@ public final class ClusterClient implements AutoCloseable {
      * silent for {@link Builder#requestTimeout}.
      */
     public CompletableFuture<Long> snapshot(Member member) {
-        return calls.snapshot(member.address());
+        return calls.snapshot(member);
     }
 
     /** Closes the client. Open requests fail, and may be done or not. */
     @Override
     public void close() {
         calls.close();
-        route.close();
+        origin.close();
     }
 }

@@ -5,12 +5,10 @@ import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.client.ClientOrigin;
-import dev.coracle.internal.client.ClientRoute;
 import dev.coracle.internal.client.GroupAdministration;
 import dev.coracle.internal.client.GroupClients;
 import dev.coracle.internal.client.HostBackups;
 import dev.coracle.internal.client.OperatorCalls;
-import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.membership.RemoveLostTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.placement.RootRules;
@@ -148,7 +146,7 @@ public final class HostClient implements AutoCloseable {
     /** Shards, and the type for which they were made. */
     private record KnownShards(GroupType<?, ?, ?> type, Shards<?, ?> shards) {}
 
-    private final ClientRoute root;
+    private final ClientOrigin root;
     private final PendingRequests rootRequests;
     private final OperatorCalls calls;
     private final GroupClients groups;
@@ -158,21 +156,17 @@ public final class HostClient implements AutoCloseable {
 
     private HostClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials, Kinds.HOST);
-        World.Threads threads = world.threads();
-        World.Worker worker = threads.worker("coracle-client");
+        World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
-        root = new ClientRoute(
-                builder.addresses,
-                builder.clusterName,
-                builder.repeatLostQueries,
-                world.clock(),
+        root = new ClientOrigin(
+                new ClientOrigin.Options(
+                        builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
+                world,
                 caller,
-                worker,
-                threads.codecs());
-        ClientOrigin origin = new ClientOrigin(root, new CallbackDispatcher(threads, builder.callbackExecutor));
-        rootRequests = new PendingRequests(origin, MAX_OPERATOR_BYTES, timeout);
-        calls = new OperatorCalls(root.cluster(), caller, worker, origin, timeout);
-        groups = new GroupClients(origin, caller, worker, threads.codecs(), builder.maxPendingBytes, timeout);
+                worker);
+        rootRequests = new PendingRequests(root, MAX_OPERATOR_BYTES, timeout);
+        calls = new OperatorCalls(root.cluster(), caller, worker, root, timeout);
+        groups = new GroupClients(root, worker, builder.maxPendingBytes, timeout);
         administration = new GroupAdministration(calls, groups, caller);
         nonces = world.random()::nextLong;
     }

@@ -181,6 +181,23 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
+     * Asks the leader's {@link QueryableStateMachine}, as {@link RaftClient#query} does. Unlike {@link #read}, this works while
+     * this member's own state is behind, for example because its disk hangs.
+     *
+     * @param timeout how long it may take, greater than 0
+     */
+    public CompletableFuture<R> query(C question, Duration timeout) {
+        GroupEngine<C, R, S> engine = running();
+        return engine == null ? notRunning() : engine.query(question, timeout, false);
+    }
+
+    /** The same for a question whose answer the state machine may hold back, as {@link RaftClient#poll}. */
+    public CompletableFuture<R> poll(C question, Duration timeout) {
+        GroupEngine<C, R, S> engine = running();
+        return engine == null ? notRunning() : engine.query(question, timeout, true);
+    }
+
+    /**
      * Reads the state of this member, within {@link RaftBuilder#requestTimeout}, once it has applied an index: that of {@link
      * #proposeWithIndex} for example.
      *

@@ -462,6 +462,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
+    /** Whether {@link Raft#query} sends a query to a second leader, as {@link RaftClient.Builder#repeatLostQueries}. Default true. */
+    public RaftBuilder<C, R, S> repeatLostQueries(boolean value) {
+        settings.repeatLostQueries = value;
+        return this;
+    }
+
     /**
      * Whether an empty directory is refused. For supervisors to set after a node's first start, so that a volume that was
      * not mounted does not look like a new node. Default false.

@@ -2,14 +2,11 @@ package dev.coracle;
 
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.ClientOrigin;
-import dev.coracle.internal.client.ClientRoute;
-import dev.coracle.internal.client.HostedStoreRoute;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.client.ResultUnwrapper;
 import dev.coracle.internal.client.StoreCaller;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
-import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.settings.Settings;
@@ -226,34 +223,26 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 ? new StoreCaller(callers)
                 : callers.apply(builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
-        ClientRoute route = new ClientRoute(
-                builder.addresses,
-                builder.clusterName,
-                builder.repeatLostQueries,
-                world.clock(),
+        ClientOrigin origin = new ClientOrigin(
+                new ClientOrigin.Options(
+                        builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
+                world,
                 caller,
-                worker,
-                world.threads().codecs());
-        ClientOrigin origin =
-                new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
+                worker);
         OperatorCalls operatorCalls =
-                new OperatorCalls(route.cluster(), caller, worker, origin, builder.requestTimeout);
+                new OperatorCalls(origin.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;
-        members = () -> route.members().members();
-        Runnable closeGroup = caller instanceof StoreCaller store
-                ? new HostedStoreRoute(route, store, worker, world.threads().codecs())::close
-                : () -> {};
+        members = () -> origin.members().members();
         onClose = () -> {
             operatorCalls.close();
-            route.close();
-            closeGroup.run();
+            origin.close();
         };
         Codec<C> codec = builder.commands;
         ToIntFunction<? super C> commandVersion = builder.commandVersion;
         commands = new CommandSender<>(
                 new CommandSender.Options<>(
                         codec,
-                        ResultUnwrapper.around(builder.results, route.cluster()),
+                        ResultUnwrapper.around(builder.results, origin.cluster()),
                         builder.commandCheck,
                         command -> Version.needed(command, codec, 0, commandVersion.applyAsInt(command)),
                         NativeFormat.INSTANCE,
@@ -261,7 +250,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         builder.maxEntryBytes,
                         setting -> setting),
                 new PendingRequests(origin, builder.maxPendingBytes, builder.requestTimeout),
-                VersionGate.ofClient(route, route.cluster()::id));
+                VersionGate.ofClient(origin.route(), origin.cluster()::id));
     }
 
     /**

@@ -197,6 +197,12 @@ public final class RaftHostBuilder {
         return this;
     }
 
+    /** Whether this host's clients send a query to a second leader, as {@link RaftClient.Builder#repeatLostQueries}. Default true. */
+    public RaftHostBuilder repeatLostQueries(boolean value) {
+        root.repeatLostQueries(value);
+        return this;
+    }
+
     /** Skips a command that stops a state machine; the cluster id in the argument selects the group. See {@link RaftBuilder#skipEntry}. */
     public RaftHostBuilder skipEntry(String entry) {
         root.skipEntry(entry);

@@ -5,6 +5,7 @@ import static dev.coracle.Hosts.SUM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.TaskCalls;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -273,6 +275,28 @@ class HostClientTest {
         assertThat(admitted)
                 .allSatisfy(
                         command -> assertThat(failure(command).certainty()).isEqualTo(RaftException.Certainty.UNKNOWN));
+    }
+
+    @Test
+    @Tag("slow")
+    void aQueryWhoseAnswerIsTooLargeRunsOnceAndIsRefused() throws Exception {
+        AtomicInteger runs = new AtomicInteger();
+        class Large extends ValueStateMachine<byte[], byte[], Long> implements QueryableStateMachine<byte[], byte[]> {
+            Large() {
+                super(0L, Codec.int64(), (state, command) -> new Next<>(state, command));
+            }
+
+            @Override
+            public byte[] query(byte[] question) {
+                runs.incrementAndGet();
+                return new byte[17 << 20];
+            }
+        }
+        var type = GroupType.of("large", name -> new Large(), Codec.bytes(), Codec.bytes());
+        hosts.start(1, hosts.alone(1).group("large", type));
+
+        assertRefused(open(builder().open()).client("large", type).query(new byte[0]), "more than the limit");
+        assertThat(runs).hasValue(1);
     }
 
     @Test

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +49,27 @@ class RaftClientTest {
             assertThat(RaftException.of(
                             catchThrowable(() -> client.query("weight").join())))
                     .hasMessage("no question: weight");
+        }
+    }
+
+    @Test
+    void aMemberAsksTheLeadersMachine() {
+        cluster.leader().propose("+5").join();
+
+        for (var member : List.of(cluster.leader(), cluster.follower())) {
+            assertThat(member.query("count", Cluster.PATIENCE).join()).isEqualTo(5);
+            assertThat(member.poll("count", Cluster.PATIENCE).join()).isEqualTo(5);
+            assertThatThrownBy(member.query("weight", Cluster.PATIENCE)::join).hasMessageContaining("no question");
+        }
+    }
+
+    @Test
+    void aCallThatIsMeantForAnotherMemberIsNotAnswered() {
+        Member impostor = Member.voter(cluster.leader().id(), cluster.follower().raftAddress());
+        byte[] request = Calls.awaitAppliedRequest(impostor.id(), 0, Cluster.PATIENCE.toNanos());
+        try (Caller caller = World.real().networks().caller(null)) {
+            assertThatThrownBy(caller.call(impostor.address(), CallKind.AWAIT_APPLIED, request, Cluster.PATIENCE)::join)
+                    .hasMessageContaining("listens there");
         }
     }
 

@@ -51,6 +51,7 @@ final class HostSettings {
                 given.segmentBytes(),
                 size -> builder.segmentBytes(RaftProperties.toInt(group.nameOf("segmentBytes"), size)));
         set(given.maxPendingBytes(), size -> builder.maxPendingBytes(size.toBytes()));
+        set(given.repeatLostQueries(), builder::repeatLostQueries);
     }
 
     private static void refuse(String setting, @Nullable Object value) {

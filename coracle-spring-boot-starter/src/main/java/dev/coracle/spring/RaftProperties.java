@@ -123,11 +123,16 @@ record RaftProperties(
      *
      * @param addresses Addresses of members, host:port. One that answers is enough.
      * @param repeatLostQueries Whether a query goes to the next leader if the first one dies without a reply. Default true; turn
-     *     it off if a query can end a member's process.
+     *     it off if a query can end a member's process. Also applies to the queries of a member or a host.
      */
     record Client(
             @Nullable List<String> addresses, @Nullable Boolean repeatLostQueries) {
         static final String ADDRESSES = "client.addresses";
+    }
+
+    @Nullable
+    Boolean repeatLostQueries() {
+        return client == null ? null : client.repeatLostQueries();
     }
 
     boolean hasClient() {
@@ -186,6 +191,7 @@ record RaftProperties(
         set(segmentBytes, size -> builder.segmentBytes(toInt(group.nameOf("segmentBytes"), size)));
         set(maxEntryBytes, size -> builder.maxEntryBytes(toInt(group.nameOf("maxEntryBytes"), size)));
         set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
+        set(repeatLostQueries(), builder::repeatLostQueries);
     }
 
     /**
@@ -202,7 +208,7 @@ record RaftProperties(
         Integer entryBytes = maxEntryBytes == null ? null : toInt(group.nameOf("maxEntryBytes"), maxEntryBytes);
         try {
             builder.addresses(clientAddresses());
-            set(client == null ? null : client.repeatLostQueries(), builder::repeatLostQueries);
+            set(repeatLostQueries(), builder::repeatLostQueries);
             set(clusterName, builder::clusterName);
             set(requestTimeout, builder::requestTimeout);
             set(entryBytes, builder::maxEntryBytes);

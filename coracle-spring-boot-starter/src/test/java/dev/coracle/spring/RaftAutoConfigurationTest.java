@@ -197,6 +197,8 @@ class RaftAutoConfigurationTest {
                 "settingNames",
                 // By the property applicationName.
                 "kind",
+                // By the property client.repeatLostQueries.
+                "repeatLostQueries",
                 "logStore",
                 "formatter",
                 "snapshotFormatter",

@@ -189,7 +189,7 @@ public enum Fault {
      * space for only two copies of the state machine's data.
      */
     NEW_LEADER_IN_TRANSFER,
-    /** One replica is closed while its host keeps running. This fault and all later ones hit only hosts. */
+    /** One replica is closed while its host keeps running. This fault and those up to {@link #NEW_GROUPS} hit only hosts. */
     CLOSE_REPLICA,
     /** A bit flips in a file of one replica's entries, or that file disappears. */
     ROTTEN_GROUP_FILE,
@@ -198,5 +198,10 @@ public enum Fault {
     /** One group's state machine hangs on all hosts, while requests pile up for it. Another group must still serve. */
     HANGING_GROUP,
     /** The hosts declare further groups, and are restarted one after the other. */
-    NEW_GROUPS
+    NEW_GROUPS,
+    /**
+     * For a while, the name of a host leads new calls to another host. The connections that are made meanwhile stay with the
+     * wrong one.
+     */
+    STALE_NAME
 }

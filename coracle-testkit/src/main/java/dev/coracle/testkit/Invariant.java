@@ -214,5 +214,8 @@ public enum Invariant {
     MAINTENANCE_ENDS,
 
     /** The reports of hosts never show a group as healthy that has long been without a leader. */
-    TROUBLE_IS_REPORTED
+    TROUBLE_IS_REPORTED,
+
+    /** A process whose own member has a hanging or full disk still gets its turns and its events, and learns of lost holds. */
+    STALLED_MEMBER_BLOCKS_NOBODY
 }

@@ -150,6 +150,10 @@ public final class SimulatedHosts implements AutoCloseable {
         return processes.runUntil(condition, atMost);
     }
 
+    Processes processes() {
+        return processes;
+    }
+
     SimDisk disk(int host) {
         return processes.host(host).disk();
     }

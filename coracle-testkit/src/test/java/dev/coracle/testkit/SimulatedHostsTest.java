@@ -5,19 +5,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
+import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
 import dev.coracle.StateMachine;
 import dev.coracle.ValueStateMachine;
+import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.application.RegisterMachine;
 import dev.coracle.wal.WalOptions;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a type of the test's own on simulated hosts, as an application does. */
 class SimulatedHostsTest {
@@ -70,6 +75,46 @@ class SimulatedHostsTest {
 
             assertThat(hosts.openStore((leader + 1) % 3).counter("visits").add(3))
                     .isEqualTo(5);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHostsOwnClientRepeatsALostQueryUnlessThatIsOff(boolean repeats) {
+        AtomicInteger arrivals = new AtomicInteger();
+        class Undecided extends ValueStateMachine<Long, Long, Long> implements QueryableStateMachine<Long, Long> {
+            Undecided() {
+                super(0L, Codec.int64(), (state, command) -> new Next<>(state, command));
+            }
+
+            @Override
+            public Long query(Long question) {
+                return question;
+            }
+
+            @Override
+            public CompletableFuture<Long> queryAsync(Long question, Duration timeLeft) {
+                return arrivals.incrementAndGet() == 1
+                        ? new CompletableFuture<>()
+                        : CompletableFuture.completedFuture(question);
+            }
+        }
+        var type = GroupType.of("undecided", name -> new Undecided(), Codec.int64(), Codec.int64());
+        try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> builder.repeatLostQueries(repeats))) {
+            hosts.group("orders", type, Codec.int64(), Codec.int64());
+            start(hosts, 0, 1, 2);
+            int leader = hosts.leader("orders");
+            CompletableFuture<Long> answer =
+                    hosts.host((leader + 1) % 3).client("orders", type).query(7L, LIMIT);
+            hosts.runUntil(() -> arrivals.get() == 1, LIMIT);
+
+            hosts.kill(leader);
+            hosts.runUntil(answer::isDone, LIMIT);
+
+            assertThat(answer.handle((result, failure) -> String.valueOf(failure == null ? result : failure))
+                            .join())
+                    .contains(repeats ? "7" : "repeatLostQueries is off");
+            assertThat(arrivals).hasValue(repeats ? 2 : 1);
         }
     }
 

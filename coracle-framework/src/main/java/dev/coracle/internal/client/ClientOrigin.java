@@ -1,15 +1,97 @@
 package dev.coracle.internal.client;
 
+import dev.coracle.Caller;
 import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.route.Locator;
+import dev.coracle.internal.route.Peers;
+import dev.coracle.internal.route.RemoteRoute;
+import dev.coracle.internal.route.Sender;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A client outside the cluster as the origin of requests. */
-public record ClientOrigin(ClientRoute route, CallbackDispatcher callbacks) implements RequestOrigin {
+/** A client outside the cluster as the origin of requests: its cluster, its peers, and its route to the leader. Thread-safe. */
+public final class ClientOrigin implements RequestOrigin {
+    /** How long a member may be unresponsive before an idempotent request is retried. */
+    private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final Failure CLOSED = Replies.failure(Failure.Kind.STOPPED, "the client was closed");
+
+    /**
+     * What the application has set.
+     *
+     * @param clusterName the name that the cluster must have, or empty for any
+     */
+    public record Options(
+            List<String> seeds,
+            String clusterName,
+            boolean repeatsLostQueries,
+            @Nullable Executor callbackExecutor) {}
+
+    final Peers peers;
+    final GroupLookups lookups;
+    final CallbackDispatcher callbacks;
+
+    private final ClusterBinding cluster;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RemoteRoute route;
+
+    private volatile boolean closed;
+
+    /** Asks nobody. Closes the caller and the worker when it is closed. */
+    public ClientOrigin(Options options, World world, Caller caller, World.Worker worker) {
+        this.caller = caller;
+        this.worker = worker;
+        Clock clock = world.clock();
+        Sender sender = new Sender(
+                clock,
+                FIRST_TRY_NANOS,
+                worker::schedule,
+                () -> closed,
+                () -> CLOSED,
+                options.repeatsLostQueries,
+                world.threads().codecs());
+        callbacks = new CallbackDispatcher(world.threads(), options.callbackExecutor);
+        cluster = new ClusterBinding(options.seeds, options.clusterName, clock, caller, worker);
+        peers = new Peers(sender, caller);
+        lookups = new GroupLookups(cluster, peers, caller, worker);
+        ParkedAttempts parked = new ParkedAttempts();
+        Locator locator = new ClusterLocator(cluster, peers, worker, parked);
+        if (caller instanceof StoreCaller store) {
+            store.follow(cluster);
+            locator = new StoreLocator(
+                    cluster, locator, new GroupLocator(StoreLocator.GROUP, cluster, peers, lookups, parked));
+        }
+        route = new RemoteRoute(sender, locator, parked, ResultDecoder.AT_ONCE, RemoteRoute.Limit.NONE);
+    }
+
+    public ClusterBinding cluster() {
+        return cluster;
+    }
+
+    public MemberList members() {
+        return cluster.members();
+    }
+
+    @Override
+    public Route route() {
+        return route;
+    }
+
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {
         return callbacks.newPromise();
@@ -17,7 +99,7 @@ public record ClientOrigin(ClientRoute route, CallbackDispatcher callbacks) impl
 
     @Override
     public @Nullable Member leader(long hint) {
-        MemberList members = route.members();
+        MemberList members = members();
         long leader = hint == RawNode.NONE ? members.leader() : hint;
         return members.members().stream()
                 .filter(member -> member.id() == leader)
@@ -28,5 +110,14 @@ public record ClientOrigin(ClientRoute route, CallbackDispatcher callbacks) impl
     @Override
     public @Nullable Throwable failure() {
         return null;
+    }
+
+    /** Fails the requests of this route, and the tries of all groups that are on the network. */
+    public void close() {
+        closed = true;
+        peers.close();
+        route.close();
+        worker.close();
+        caller.close();
     }
 }

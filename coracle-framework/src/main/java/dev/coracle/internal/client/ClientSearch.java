@@ -174,10 +174,16 @@ final class ClientSearch {
         if (failures.values().stream().allMatch(ClientSearch::isOverloaded)) {
             return Failure.Kind.OVERLOADED;
         }
-        boolean misconfigured = failures.values().stream()
-                .allMatch(error -> Calls.isUntrusted(error) || (cluster.id() == 0 && Calls.isOtherCluster(error)));
+        boolean misconfigured = failures.values().stream().allMatch(this::isMisconfigured);
         boolean unlinked = failures.values().stream().anyMatch(Calls::isLinkageFailure);
         return misconfigured || unlinked ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
+    }
+
+    /** Another cluster may only have taken over the address of a member. Any other refusal concerns the client itself. */
+    private boolean isMisconfigured(Throwable error) {
+        return Calls.isOtherCluster(error)
+                ? cluster.id() == 0
+                : Calls.isUntrusted(error) || Calls.is(CallException.Kind.REFUSED, error);
     }
 
     private static boolean isOverloaded(Throwable error) {

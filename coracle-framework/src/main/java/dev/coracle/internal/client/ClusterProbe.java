@@ -1,6 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.request.TaskCodec;
@@ -13,16 +14,9 @@ import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Finds out which cluster listens at an address. */
 final class ClusterProbe {
-    // Older members reveal the cluster's id and name only in refusals, whose texts are fixed by their release.
-    private static final Pattern ID = Pattern.compile("cluster: it is (\\d+) here");
-
-    private static final Pattern NAME = Pattern.compile("is not that of this cluster, \"(.+)\"$", Pattern.DOTALL);
-
     private static final long GUESSED_ID = -1;
 
     private ClusterProbe() {}
@@ -43,11 +37,8 @@ final class ClusterProbe {
             if (error == null) {
                 return GUESSED_ID;
             }
-            Matcher id = ID.matcher(Calls.text(error));
-            if (!id.find()) {
-                throw new CompletionException(Calls.cause(error));
-            }
-            return Long.parseUnsignedLong(id.group(1));
+            return Refusal.clusterIdIn(Calls.text(error))
+                    .orElseThrow(() -> new CompletionException(Calls.cause(error)));
         });
     }
 
@@ -62,8 +53,7 @@ final class ClusterProbe {
         return Calls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
                 .thenApply(Calls.decoding(address, reply -> {
                     Failure refusal = TaskCodec.readFailure(new ByteReader(reply));
-                    Matcher name = NAME.matcher(refusal == null ? "" : refusal.text());
-                    return name.find() ? name.group(1) : "";
+                    return refusal == null ? "" : Refusal.clusterNameIn(refusal.text());
                 }))
                 .exceptionally(error -> "");
     }

@@ -16,6 +16,7 @@ import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.verify.Verifier;
 import dev.coracle.node.Reply;
 import java.io.IOException;
@@ -76,8 +77,7 @@ public final class GroupAdministration {
         return run(
                 name,
                 OperatorCalls.SNAPSHOT_TIMEOUT,
-                group -> calls.snapshotOfReplica(
-                                group.row().clusterId(), group.on(host).address())
+                group -> calls.snapshotOfReplica(group.row().clusterId(), group.on(host))
                         .exceptionally(error -> {
                             throw failure(
                                     Calls.isOtherCluster(error)
@@ -88,7 +88,7 @@ public final class GroupAdministration {
 
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> restart(String name, long host) {
-        byte[] request = new ByteWriter().text(name).toByteArray();
+        byte[] request = Receiver.append(new ByteWriter().text(name), host);
         return run(
                 name,
                 OperatorCalls.SNAPSHOT_TIMEOUT,

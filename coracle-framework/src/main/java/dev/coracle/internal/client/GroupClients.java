@@ -1,6 +1,5 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.World;
@@ -11,9 +10,14 @@ import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.ApplicationQueue;
+import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.route.RemoteRoute;
+import dev.coracle.internal.route.Sender;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.transport.ByteBudget;
@@ -23,7 +27,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +39,13 @@ public final class GroupClients {
 
     /** The way to one group. */
     public static final class Group {
-        private final GroupRoute route;
+        private final GroupLocator locator;
+        private final RemoteRoute route;
         private final PendingRequests requests;
         private final VersionGate gate;
 
-        private Group(GroupRoute route, PendingRequests requests, VersionGate gate) {
+        private Group(GroupLocator locator, RemoteRoute route, PendingRequests requests, VersionGate gate) {
+            this.locator = locator;
             this.route = route;
             this.requests = requests;
             this.gate = gate;
@@ -56,11 +61,11 @@ public final class GroupClients {
 
         /** The hosts with replicas; empty until the group has been located. */
         public List<Member> members() {
-            return route.members();
+            return locator.members();
         }
     }
 
-    private record Origin(GroupRoute route, CallbackDispatcher callbacks) implements RequestOrigin {
+    private record Origin(Route route, GroupLocator locator, CallbackDispatcher callbacks) implements RequestOrigin {
         @Override
         public <T extends @Nullable Object> Promise<T> newPromise() {
             return callbacks.newPromise();
@@ -68,7 +73,7 @@ public final class GroupClients {
 
         @Override
         public @Nullable Member leader(long hint) {
-            return route.members().stream()
+            return locator.members().stream()
                     .filter(host -> hint == RawNode.NONE
                             ? host.role() == Member.Role.LEADER
                             : host.id() == ReplicaRow.hostOf(hint))
@@ -83,38 +88,20 @@ public final class GroupClients {
     }
 
     private final ClientOrigin root;
-    private final GroupLocator locator;
-    private final Caller caller;
-    private final Executor decoders;
     private final RequestTimer timer;
     private final Duration timeout;
     private final ByteBudget bytes;
-    private final ByteBudget calls = new ByteBudget(MAX_CALLS * GroupRoute.CALL_UNITS);
+    private final ByteBudget calls = new ByteBudget(MAX_CALLS * RemoteRoute.Limit.CALL_UNITS);
 
     /** Guarded by itself. */
     private final Map<ExpectedGroup, Group> groups = new LinkedHashMap<>();
 
-    /**
-     * Begins to watch the hosts that requests go to.
-     *
-     * @param root has the route to the hosts' root group
-     * @param decoders runs the application's codecs; it must start further threads while some block
-     */
-    public GroupClients(
-            ClientOrigin root,
-            Caller caller,
-            World.Worker worker,
-            Executor decoders,
-            long maxPendingBytes,
-            Duration timeout) {
+    /** @param root has the route to the hosts' root group */
+    public GroupClients(ClientOrigin root, World.Worker worker, long maxPendingBytes, Duration timeout) {
         this.root = root;
-        this.caller = caller;
-        this.decoders = decoders;
-        timer = new RequestTimer(worker);
         this.timeout = timeout;
+        timer = new RequestTimer(worker);
         bytes = new ByteBudget(maxPendingBytes);
-        locator = new GroupLocator(root.route(), caller, worker);
-        locator.start();
     }
 
     /** The way to a group, which may be a shard. Asks nobody. */
@@ -147,7 +134,7 @@ public final class GroupClients {
         } catch (CompletionException e) {
             throw e.getCause() instanceof RaftException cause ? cause : e;
         }
-        return first.route.shards();
+        return first.locator.shards();
     }
 
     private Group group(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
@@ -158,20 +145,21 @@ public final class GroupClients {
     }
 
     private Group newGroup(ExpectedGroup expected, long maxEntryBytes) {
-        GroupRoute route = new GroupRoute(
-                expected,
-                root.route(),
+        Sender sender = root.peers.sender;
+        ParkedAttempts parked = new ParkedAttempts();
+        GroupLocator locator = new GroupLocator(expected, root.cluster(), root.peers, root.lookups, parked);
+        RemoteRoute route = new RemoteRoute(
+                sender,
                 locator,
-                caller,
-                calls.open(GroupRoute.CALL_UNITS),
-                new ApplicationQueue(decoders, timer));
+                parked,
+                ResultDecoder.in(new ApplicationQueue(sender.codecs(), timer), sender.clock()),
+                new RemoteRoute.Limit(calls.open(RemoteRoute.Limit.CALL_UNITS), expected.name()));
         PendingRequests requests = new PendingRequests(
-                new Origin(route, root.callbacks()),
+                new Origin(route, locator, root.callbacks),
                 Long.MAX_VALUE,
                 bytes.open(maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                 timeout);
-        return new Group(
-                route, requests, VersionGate.ofClient(route, root.route().cluster()::id));
+        return new Group(locator, route, requests, VersionGate.ofClient(route, root.cluster()::id));
     }
 
     long nanoTime() {
@@ -180,7 +168,6 @@ public final class GroupClients {
 
     /** Fails all requests, after the root's route has been closed. */
     public void close() {
-        locator.close();
         timer.close();
         List<Group> all;
         synchronized (groups) {

@@ -1,218 +1,146 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
-import dev.coracle.World;
+import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.ParkedAttempts;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.route.Destination;
+import dev.coracle.internal.route.HostLocator;
+import dev.coracle.internal.route.Peer;
+import dev.coracle.internal.route.Peers;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.node.Failure;
-import java.io.IOException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
+import dev.coracle.raft.RawNode;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds the hosts of a client, and the groups on them. One lookup is under way at a time, for all groups that wait: it searches
- * for any host, and asks that. Thread-safe.
- */
-final class GroupLocator {
-    /** The minimum time between two lookups, however many requests wait. */
-    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+/** Where a client's hosts have one group, according to their last {@linkplain GroupLookups lookup}. Thread-safe. */
+final class GroupLocator extends HostLocator implements GroupLookups.Client {
+    /** A location that has been checked, and the cluster of hosts for which it holds. */
+    private record Place(long rootId, GroupRow row) {}
 
-    /** After this time the next lookup begins, although the last one has not ended. A full heap may have lost its end. */
-    private static final long LOST_LOOKUP_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private final ExpectedGroup expected;
+    private final ClusterBinding cluster;
+    private final Peers peers;
+    private final GroupLookups lookups;
 
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private volatile @Nullable Place place;
+    private volatile int shards;
 
-    /** A group that wants to be located. */
-    interface Client {
-        String name();
-
-        /** Called by the worker before a lookup begins. */
-        Lookup beginLookup();
+    GroupLocator(
+            ExpectedGroup expected, ClusterBinding cluster, Peers peers, GroupLookups lookups, ParkedAttempts parked) {
+        super(expected.name(), peers.sender, parked);
+        this.expected = expected;
+        this.cluster = cluster;
+        this.peers = peers;
+        this.lookups = lookups;
+        noLeaderReason = "no host has located it yet";
     }
 
-    /** Takes the outcome of one lookup for one group, on the worker. */
-    interface Lookup {
-        /** The cluster of hosts with the id {@code rootId} has the group. */
-        void found(long rootId, GroupLocations.Location location);
-
-        /** The group did not exist when the lookup began. */
-        void absent();
-
-        /** Only a failure of the kind {@code NO_LEADER} is worth another lookup. */
-        void failed(Failure failure);
+    @Override
+    public String name() {
+        return expected.name();
     }
 
-    private final ClientRoute root;
-    private final Caller caller;
-    private final World.Worker worker;
-
-    /** The hosts as they were listed last, by id. Written by the worker. */
-    private volatile Map<Long, HostTarget> hosts = Map.of();
-
-    /** Those, and earlier ones that may have pending calls. */
-    private final List<HostTarget> targets = new CopyOnWriteArrayList<>();
-
-    /** Guarded by itself. */
-    private final Set<Client> wanted = new LinkedHashSet<>();
-
-    // Confined to the worker.
-
-    private long nextLookupNanos;
-
-    /** The addresses that could not answer a lookup in full, the latest last. */
-    private final List<String> suspects = new ArrayList<>();
-
-    GroupLocator(ClientRoute root, Caller caller, World.Worker worker) {
-        this.root = root;
-        this.caller = caller;
-        this.worker = worker;
-        nextLookupNanos = root.nanoTime();
+    /** The size of the group's set of shards; 0 if it is in none, or has not been located. */
+    int shards() {
+        return shards;
     }
 
-    /** Begins to watch the hosts. */
-    void start() {
-        worker.repeat(this::tick, ClientTarget.TICK_NANOS);
+    /** The hosts with replicas, with their ids as hosts; empty until the group has been located. */
+    List<Member> members() {
+        Place known = place;
+        long leader = leader();
+        return cluster.members().members().stream()
+                .filter(host -> known != null && known.row.replicaOn(host.id()) != null)
+                .map(host -> new Member(
+                        host.id(), host.address(), host.id() == leader ? Member.Role.LEADER : Member.Role.VOTER))
+                .toList();
     }
 
-    private void tick() {
-        targets.forEach(HostTarget::tick);
-        targets.removeIf(target -> !target.equals(host(target.id)) && target.isIdle());
-        lookUpIfDue();
-    }
-
-    @Nullable
-    HostTarget host(long id) {
-        return hosts.get(id);
-    }
-
-    /** Includes a group in the next lookup. */
-    void request(Client group) {
-        boolean first;
-        synchronized (wanted) {
-            first = wanted.isEmpty();
-            wanted.add(group);
+    @Override
+    public @Nullable Destination locate(Attempt<?> attempt, long nowNanos) {
+        Place known = place;
+        if (known == null || known.rootId != cluster.id()) {
+            park(attempt, noLeaderReason);
+            return null;
+        } else if (attempt.task() instanceof LocateTask task) {
+            attempt.onReply(TaskCodec.result(task, Done.DONE), RawNode.NONE);
+            return null;
         }
-        if (first) {
-            worker.execute(this::lookUpIfDue);
-        }
+        return choose(attempt, nowNanos, known.row);
     }
 
-    private void lookUpIfDue() {
-        List<Client> groups = root.nanoTime() - nextLookupNanos < 0 ? List.of() : takeWanted();
-        if (groups.isEmpty()) {
-            return;
-        }
-        nextLookupNanos = root.nanoTime() + LOST_LOOKUP_NANOS;
-        List<String> names = groups.stream().map(Client::name).toList();
-        List<Lookup> lookups = groups.stream().map(Client::beginLookup).toList();
-        var unused = ClientSearch.begin(root.cluster(), worker, ClientSearch.Goal.MEMBER, suspects())
-                .result()
-                .thenCompose(host -> ask(host, names, lookups))
-                .whenCompleteAsync(
-                        (done, error) -> {
-                            nextLookupNanos = root.nanoTime() + INTERVAL_NANOS;
-                            worker.schedule(this::lookUpIfDue, INTERVAL_NANOS);
-                            if (error != null) {
-                                Failure failure = failureOf(Calls.cause(error));
-                                lookups.forEach(lookup -> lookup.failed(failure));
-                            }
-                        },
-                        worker::execute);
-    }
-
-    private List<Client> takeWanted() {
-        synchronized (wanted) {
-            List<Client> groups =
-                    wanted.stream().limit(GroupLocations.MAX_NAMES).toList();
-            groups.forEach(wanted::remove);
-            return groups;
-        }
-    }
-
-    private List<String> suspects() {
-        suspects.retainAll(root.cluster().addresses());
-        Stream<String> down = targets.stream().filter(HostTarget::isDown).map(target -> target.address);
-        return Stream.concat(suspects.stream(), down).toList();
-    }
-
-    private CompletableFuture<Void> ask(MembersReply host, List<String> names, List<Lookup> lookups) {
-        String address = host.address();
-        if (host.clusterId() != root.cluster().id()) {
-            return CompletableFuture.failedFuture(new IOException(address + ": no leader is known there"));
-        }
-        updateHosts();
-        suspects.remove(address);
-        suspects.add(address);
-        byte[] request = GroupLocations.request(names);
-        return Calls.send(caller, host.clusterId(), address, CallKind.LOCATE, request, CALL_TIMEOUT)
-                .thenApply(Calls.decoding(address, GroupLocations::decode))
-                .thenAcceptAsync(reply -> onReply(host, reply, names, lookups), worker::execute);
-    }
-
-    private void onReply(MembersReply host, GroupLocations reply, List<String> names, List<Lookup> lookups) {
-        Map<String, GroupLocations.Location> found = new HashMap<>();
-        reply.found().forEach(location -> found.put(location.row().name(), location));
-        boolean knowsAll = true;
-        for (int i = 0; i < names.size(); i++) {
-            GroupLocations.Location location = found.get(names.get(i));
-            Lookup lookup = lookups.get(i);
-            if (location != null) {
-                knowsAll &= location.leaderHost() != 0;
-                lookup.found(host.clusterId(), location);
-            } else if (reply.complete()) {
-                lookup.absent();
-            } else {
-                knowsAll = false;
-                lookup.failed(Replies.failure(
-                        Failure.Kind.NO_LEADER,
-                        host.address() + " does not know it, and cannot reach a majority of the hosts to make sure"));
+    @Override
+    protected @Nullable Peer peer(long host) {
+        Place known = place;
+        for (Member member : cluster.members().members()) {
+            if (known != null && member.id() == host && !member.address().isEmpty()) {
+                return peers.of(host, known.rootId, member.address());
             }
         }
-        if (knowsAll) {
-            suspects.remove(host.address());
-        }
+        return null;
     }
 
-    private static Failure failureOf(Throwable error) {
-        String text = Calls.text(error);
-        if (error instanceof ClientSearch.NoReplyException search) {
-            return Replies.failure(search.kind(), text);
-        }
-        // A release without kinds accepts every client.
-        return Calls.isUnknownKind(CallKind.LOCATE, text)
-                ? Replies.refused("a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")
-                : Replies.failure(Failure.Kind.NO_LEADER, text);
+    @Override
+    protected void lookUp() {
+        lookups.request(this);
     }
 
-    private void updateHosts() {
-        Map<Long, HostTarget> listed = new HashMap<>();
-        for (Member member : root.members().members()) {
-            HostTarget target = host(member.id());
-            if (target == null || !target.address.equals(member.address())) {
-                target = new HostTarget(member, root, caller);
-                targets.add(target);
+    @Override
+    protected String explain(Throwable error, Peer peer) {
+        return Calls.isOtherCluster(error) ? expected.noReplicaAt(peer.address) : Calls.text(error);
+    }
+
+    @Override
+    public GroupLookups.Lookup beginLookup() {
+        // The reply says nothing about the time of a later request.
+        List<Attempt<?>> waiting = parked.list();
+        return new GroupLookups.Lookup() {
+            @Override
+            public void found(long rootId, GroupLocations.Location location) {
+                String conflict = expected.conflict(location);
+                if (conflict != null) {
+                    place = null;
+                    failed(Replies.refused("it " + conflict));
+                    return;
+                }
+                Place before = place;
+                shards = location.shards();
+                place = new Place(rootId, location.row());
+                boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != leader();
+                if (newLeader) {
+                    onLeader(location.leaderHost());
+                }
+                if (newLeader || before == null || before.rootId != rootId) {
+                    parked.wakeAll();
+                }
             }
-            listed.put(member.id(), target);
-        }
-        hosts = listed;
-    }
 
-    /** Fails the pending calls, after the root's route has been closed. */
-    void close() {
-        targets.forEach(HostTarget::close);
+            @Override
+            public void absent() {
+                place = null;
+                stop(Replies.refused(expected.absence()));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                noLeaderReason = failure.text();
+                if (failure.kind() != Failure.Kind.NO_LEADER) {
+                    stop(Replies.failure(failure.kind(), describe(failure.text())));
+                }
+            }
+
+            private void stop(Failure failure) {
+                waiting.forEach(attempt -> attempt.stop(failure));
+                if (!parked.list().isEmpty()) {
+                    lookUp();
+                }
+            }
+        };
     }
 }

@@ -8,7 +8,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 
-/** Succeeds as soon as a {@link GroupRoute} has located its group. It never leaves the client. */
+/** Succeeds as soon as a {@link GroupLocator} has located its group. It never leaves the client. */
 record LocateTask() implements VoidTask {
     @Override
     public int kind() {

@@ -23,12 +23,14 @@ import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.HangingPins;
+import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.status.StopSurvey;
 import dev.coracle.internal.verify.Verifier;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
 import java.time.Duration;
@@ -106,7 +108,11 @@ public final class OperatorCalls {
                                         id,
                                         reports,
                                         host -> HostStatusCall.ask(
-                                                caller, found.clusterId(), host.address(), timeout.dividedBy(3)))
+                                                caller,
+                                                found.clusterId(),
+                                                host.id(),
+                                                host.address(),
+                                                timeout.dividedBy(3)))
                                 : CompletableFuture.completedFuture(StopSurvey.ofMember(id, reports)))));
     }
 
@@ -194,7 +200,8 @@ public final class OperatorCalls {
                 }));
     }
 
-    public CompletableFuture<Long> snapshot(String address) {
+    public CompletableFuture<Long> snapshot(Member member) {
+        String address = member.address();
         HostAndPort.require("address", address, 1);
         return run(
                 SNAPSHOT_TIMEOUT,
@@ -204,39 +211,48 @@ public final class OperatorCalls {
                                         && failedWith(CallException.Kind.REFUSED, error)
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
-                        .thenCompose(found -> takeSnapshot(found.clusterId(), address)
-                                .thenCompose(taken -> taken.byOlderMember
-                                        ? coverCommitted(found, address, taken)
-                                        : CompletableFuture.completedFuture(taken)))
+                        .thenCompose(found -> {
+                            // The application may have made the member up from an address, and then means whoever
+                            // listens there.
+                            boolean listed = found.list().members().stream()
+                                    .anyMatch(other -> other.id() == member.id()
+                                            && other.address().equals(address));
+                            long id = listed ? member.id() : RawNode.NONE;
+                            return takeSnapshot(found.clusterId(), id, address)
+                                    .thenCompose(taken -> taken.byOlderMember
+                                            ? coverCommitted(found, id, address, taken)
+                                            : CompletableFuture.completedFuture(taken));
+                        })
                         .thenApply(SnapshotReply::index));
     }
 
     /** Lets a hosted replica take a snapshot, and gives its index. */
-    CompletableFuture<Long> snapshotOfReplica(long clusterId, String address) {
-        return takeSnapshot(clusterId, address).thenApply(SnapshotReply::index);
+    CompletableFuture<Long> snapshotOfReplica(long clusterId, Member member) {
+        return takeSnapshot(clusterId, member.id(), member.address()).thenApply(SnapshotReply::index);
     }
 
-    private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, String address) {
-        byte[] request = new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()).toByteArray();
+    private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, long id, String address) {
+        byte[] request = Receiver.append(new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()), id);
         return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
                 .thenApply(Calls.decoding(address, SnapshotReply::decode));
     }
 
     /** Makes an older member's snapshot cover the highest commit index that any member reports. */
-    private CompletableFuture<SnapshotReply> coverCommitted(MembersReply found, String address, SnapshotReply first) {
+    private CompletableFuture<SnapshotReply> coverCommitted(
+            MembersReply found, long id, String address, SnapshotReply first) {
         long clusterId = found.clusterId();
         return reports(found).thenCompose(reports -> {
             long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
             if (first.index >= commit) {
                 return CompletableFuture.completedFuture(first);
             }
-            byte[] request = Calls.awaitAppliedRequest(commit, Attempt.forwardedTimeout(timeout.toNanos()));
+            byte[] request = Calls.awaitAppliedRequest(id, commit, Attempt.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
-                    .thenCompose(applied -> takeSnapshot(clusterId, address))
+                    .thenCompose(applied -> takeSnapshot(clusterId, id, address))
                     // That snapshot may have been in progress already; the next one cannot have been.
                     .thenCompose(taken -> taken.index >= commit
                             ? CompletableFuture.completedFuture(taken)
-                            : takeSnapshot(clusterId, address));
+                            : takeSnapshot(clusterId, id, address));
         });
     }
 
@@ -298,7 +314,7 @@ public final class OperatorCalls {
     /** Fails if a member has stopped, or its state machine is stuck. Too many clients are no sign of either. */
     private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
         Duration limit = timeout.dividedBy(2);
-        byte[] request = Calls.awaitAppliedRequest(0, Attempt.forwardedTimeout(limit.toNanos()));
+        byte[] request = Calls.awaitAppliedRequest(RawNode.NONE, 0, Attempt.forwardedTimeout(limit.toNanos()));
         return call(member.clusterId(), member.address(), CallKind.AWAIT_APPLIED, request, limit)
                 .exceptionallyCompose(error -> Calls.is(CallException.Kind.OVERLOADED, error)
                         ? CompletableFuture.completedFuture(new byte[0])

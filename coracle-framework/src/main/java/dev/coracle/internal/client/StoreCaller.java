@@ -2,6 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
 import java.time.Duration;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class StoreCaller implements Caller {
-    private static final String REFUSAL_OF_HOST = "runs " + Kinds.describe(Kinds.HOST);
-
     private final Caller members;
     private final Supplier<Caller> newHostCaller;
     private volatile @Nullable ClusterBinding cluster;
@@ -62,10 +61,10 @@ public final class StoreCaller implements Caller {
             return call.apply(known.kind().equals(Kinds.HOST) ? hosts() : members);
         }
         return call.apply(members)
-                .exceptionallyCompose(error ->
-                        Calls.isOtherCluster(error) && Calls.text(error).contains(REFUSAL_OF_HOST)
-                                ? call.apply(hosts())
-                                : CompletableFuture.failedFuture(error));
+                .exceptionallyCompose(error -> Calls.isOtherCluster(error)
+                                && Refusal.OTHER_KIND.isIn(Calls.text(error), Kinds.describe(Kinds.HOST))
+                        ? call.apply(hosts())
+                        : CompletableFuture.failedFuture(error));
     }
 
     private Caller hosts() {

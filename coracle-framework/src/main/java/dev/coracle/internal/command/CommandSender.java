@@ -9,6 +9,7 @@ import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.Route;
 import dev.coracle.internal.request.SessionReply;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
@@ -101,10 +102,14 @@ public final class CommandSender<C, R extends @Nullable Object> {
     }
 
     public CompletableFuture<R> query(C query, Duration timeout, boolean mayWait) {
+        return query(requests.route(), query, timeout, mayWait);
+    }
+
+    public CompletableFuture<R> query(Route route, C query, Duration timeout, boolean mayWait) {
         byte[] bytes = options.commands.encode(query);
         return bytes.length > options.maxEntryBytes
                 ? requests.failed(requests.exception(tooLarge(bytes)))
-                : requests.send(new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
+                : requests.send(route, new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
     }
 
     /** The reason why a command must not enter the log, or null if it is valid. */

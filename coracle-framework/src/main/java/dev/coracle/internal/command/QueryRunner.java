@@ -6,6 +6,7 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Route;
@@ -175,7 +176,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 Failure.Kind.COMMAND_REFUSED,
                 cause instanceof CommandRefusedException refusal
                         ? refusal.getMessage()
-                        : "the query threw: " + ApplicationCode.describe(cause));
+                        : Refusal.HARMFUL_QUERY.words() + "threw: " + ApplicationCode.describe(cause));
     }
 
     private Unanswered add(long deadlineNanos, Reply<R> reply) {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -28,7 +29,8 @@ public record QueryTask<R extends @Nullable Object>(
     public static Failure notRepeated(String harm) {
         return Replies.failure(
                 Failure.Kind.COMMAND_REFUSED,
-                "the query " + harm + ", so it is not repeated at another member. Make it quick, or answer it on"
+                Refusal.HARMFUL_QUERY.words() + harm
+                        + ", so it is not repeated at another member. Make it quick, or answer it on"
                         + " another thread with queryAsync");
     }
 

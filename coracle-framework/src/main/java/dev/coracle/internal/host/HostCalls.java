@@ -1,6 +1,7 @@
 package dev.coracle.internal.host;
 
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -18,6 +19,7 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.placement.Placement;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.node.Clock;
@@ -90,11 +92,11 @@ final class HostCalls implements CallHandler {
                 case CallKind.LOCATE -> locate(GroupLocations.readRequest(new ByteReader(request)), responder);
                 case CallKind.HOST_STATUS -> status(responder);
                 case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request).int64("leftNanos"), responder);
-                case CallKind.RESTART_REPLICA -> restart(new ByteReader(request).text("group"), responder);
+                case CallKind.RESTART_REPLICA -> restart(new ByteReader(request), responder);
                 default -> next.handle(from, kind, request, responder);
             }
         } catch (MalformedException e) {
-            responder.refuse("request of kind " + kind + ": " + e.getMessage());
+            responder.refuse(Refusal.UNREADABLE_CALL.words(kind) + e.getMessage());
         }
     }
 
@@ -151,8 +153,11 @@ final class HostCalls implements CallHandler {
                 });
     }
 
-    private void restart(String group, Responder responder) {
-        ReplicaSlot slot = replicas.slot(group);
+    private void restart(ByteReader request, Responder responder) throws MalformedException {
+        ReplicaSlot slot = replicas.slot(request.text("group"));
+        if (!Receiver.accepts(request, root.id(), responder)) {
+            return;
+        }
         if (slot == null) {
             responder.refuse(Ids.nameOf(root.id()) + " knows no group of that name");
         } else {

@@ -216,7 +216,11 @@ public final class RunningHost {
     private CompletableFuture<HostStatusCall.Content> groupsOf(Member host) {
         if (host.id() != root.node().id()) {
             return HostStatusCall.ask(
-                    root.context().caller(), 0, host.address(), root.requests().timeout());
+                    root.context().caller(),
+                    0,
+                    host.id(),
+                    host.address(),
+                    root.requests().timeout());
         }
         return reports.ask(replicas.slots(), resources.timing.requestDeadlineNanos())
                 .thenApply(samples -> new HostStatusCall.Content(

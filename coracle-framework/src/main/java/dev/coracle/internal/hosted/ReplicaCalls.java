@@ -25,7 +25,7 @@ public final class ReplicaCalls implements CallHandler {
     }
 
     /** Whether a kind of call carries a command of the application. */
-    public static boolean isCommand(int kind) {
+    private static boolean isCommand(int kind) {
         return kind == CallKind.PROPOSE || kind == CallKind.PROPOSE_WITH_INDEX || kind == CallKind.PROPOSE_IN_SESSION;
     }
 

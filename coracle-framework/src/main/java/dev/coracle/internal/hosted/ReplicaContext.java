@@ -8,6 +8,7 @@ import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.Transport;
 import java.time.Instant;
@@ -32,12 +33,17 @@ record ReplicaContext(
         GroupStorage storage,
         GroupContacts contacts,
         Endpoint network,
-        Caller caller,
+        ResultDecoder results,
         ReplicaVersions versions)
         implements GroupContext {
     @Override
     public MembershipProtocol protocol() {
         return assembled.get();
+    }
+
+    @Override
+    public Caller caller() {
+        return network;
     }
 
     @Override

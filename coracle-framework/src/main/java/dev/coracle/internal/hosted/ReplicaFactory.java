@@ -24,12 +24,17 @@ import dev.coracle.internal.placement.HostedMembership;
 import dev.coracle.internal.placement.Placement;
 import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.ForeignLeaders;
+import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.route.Peers;
+import dev.coracle.internal.route.RemoteRoute;
+import dev.coracle.internal.route.Sender;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Membership;
@@ -65,6 +70,10 @@ public final class ReplicaFactory {
     private final World.Pools pools;
     private final HostBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
+
+    /** The hosts, as this host's clients for all groups see them. */
+    private final Peers peers;
+
     private final ApplyGuard guard = new ApplyGuard();
 
     /** Serves all groups without threads of their own, so that one task completes the futures of many. */
@@ -97,7 +106,11 @@ public final class ReplicaFactory {
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
-        sharedCallbacks = newCallbacks(pools.forGroup("callbacks", false));
+        World.Threads shared = pools.forGroup("callbacks", false);
+        sharedCallbacks = newCallbacks(shared);
+        peers = new Peers(
+                Sender.of(rootGroup.node(), timer, rootResources.timing, host.repeatLostQueries, shared.codecs()),
+                network);
         guard.protect(rootGroup.callbacks());
     }
 
@@ -221,22 +234,22 @@ public final class ReplicaFactory {
                 storage,
                 new ReplicaContacts(root.contacts(), row),
                 view,
-                new ReplicaCaller(view, queue, clock),
+                ResultDecoder.in(queue, clock),
                 new ReplicaVersions(settings.version(), root.versions(), rootGate));
     }
 
     /** Creates the parts of this host's client for a group. */
     LocalClient newClient(ReplicaSlot slot, Settings<?, ?, ?> type, NodeSlot rootNode) {
-        HostRoute route = new HostRoute(
-                slot,
-                rootNode,
-                root.contacts(),
-                new ReplicaCaller(network, slot.threads().queue(), clock),
-                timer,
-                Timing.of(host, clock));
+        ParkedAttempts parked = new ParkedAttempts();
+        Route route = new RemoteRoute(
+                peers.sender,
+                new OwnLocator(slot, rootNode.id(), root.contacts(), peers, parked),
+                parked,
+                ResultDecoder.in(slot.threads().queue(), clock),
+                RemoteRoute.Limit.NONE);
         return new LocalClient(
                 new PendingRequests(
-                        route,
+                        new OwnOrigin(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
                         host.budgets.openPending(type.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                         host.requestTimeout),

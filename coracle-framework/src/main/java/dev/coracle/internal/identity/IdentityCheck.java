@@ -13,6 +13,7 @@ import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.node.Clock;
 import dev.coracle.transport.grpc.CallException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -107,14 +108,17 @@ public final class IdentityCheck {
         pendingCalls = remaining.size();
         for (Member member : remaining) {
             var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY, request, CALL_TIMEOUT)
-                    .whenComplete((reply, error) -> worker.execute(() -> onReply(member, error)));
+                    .whenComplete((reply, error) -> worker.execute(() -> onReply(member, reply, error)));
         }
     }
 
-    private void onReply(Member member, @Nullable Throwable error) {
+    private void onReply(Member member, byte[] reply, @Nullable Throwable error) {
         pendingCalls--;
         if (error == null) {
-            agreed.add(member.id());
+            // A stale name may lead to another member, which must not count twice. Older ones do not say who they are.
+            if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
+                agreed.add(member.id());
+            }
         } else if (Calls.is(CallException.Kind.REFUSED, error)) {
             finish(new StartException(
                     StartException.Kind.IDENTITY,

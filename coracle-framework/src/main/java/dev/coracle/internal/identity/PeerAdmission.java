@@ -3,6 +3,8 @@ package dev.coracle.internal.identity;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Refusal;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
@@ -71,7 +73,7 @@ public final class PeerAdmission implements Admission {
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        "the cluster at this address runs " + Kinds.describe(ownKind) + ", but the caller expects "
+                        Refusal.OTHER_KIND.words(Kinds.describe(ownKind)) + ", but the caller expects "
                                 + Kinds.describe(clusterKind) + ". Correct the address");
     }
 
@@ -194,7 +196,7 @@ public final class PeerAdmission implements Admission {
         }
         try {
             directory.change(known -> known.withConfirmed(other.id(), other.incarnation()));
-            responder.answer(new byte[0]);
+            responder.answer(new ByteWriter().int64(id).toByteArray());
         } catch (StorageException e) {
             responder.unknown(String.valueOf(e.getMessage()));
             if (!directory.isFull()) {

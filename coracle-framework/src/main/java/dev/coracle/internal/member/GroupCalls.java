@@ -6,6 +6,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -16,6 +17,7 @@ import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.StatusCall;
@@ -70,7 +72,7 @@ public final class GroupCalls {
 
     /** Refuses a call whose request is invalid. */
     public static void refuse(int kind, Exception invalid, Responder responder) {
-        responder.refuse("request of kind " + kind + ": " + invalid.getMessage());
+        responder.refuse(Refusal.UNREADABLE_CALL.words(kind) + invalid.getMessage());
     }
 
     /** Handles a call. If it throws, the call has not been answered. */
@@ -87,27 +89,37 @@ public final class GroupCalls {
     private void dispatch(long from, int kind, byte[] request, Responder responder) throws MalformedException {
         ByteReader in = new ByteReader(request);
         switch (kind) {
-            case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), readDeadline(in), responder);
-            case CallKind.MEMBERS -> members(responder);
-            case CallKind.STATUS -> status(in.hasMore() ? in.int64("member") : node.id(), responder);
-            case CallKind.SNAPSHOT -> snapshot(readDeadline(in), responder);
-            case CallKind.DIGEST -> responder.answer(digest.handle(request));
-            case CallKind.TRY_PIN ->
-                node.readAt(0, readDeadline(in), orRefusal(responder, applied -> {
-                    if (!digest.tryPin(() -> responder.answer(new byte[0]))) {
-                        responder.refuse(Ids.nameOf(node.id()) + " is writing a snapshot");
+            case CallKind.AWAIT_APPLIED, CallKind.SNAPSHOT, CallKind.TRY_PIN -> {
+                long index = kind == CallKind.AWAIT_APPLIED ? in.int64("index") : 0;
+                long deadlineNanos = readDeadline(in);
+                if (Receiver.accepts(in, node.id(), responder)) {
+                    switch (kind) {
+                        case CallKind.SNAPSHOT -> snapshot(deadlineNanos, responder);
+                        case CallKind.TRY_PIN -> tryPin(deadlineNanos, responder);
+                        default -> awaitApplied(index, deadlineNanos, responder);
                     }
-                }));
+                }
+            }
+            case CallKind.MEMBERS -> members(responder);
+            case CallKind.STATUS -> {
+                if (Receiver.accepts(in, node.id(), responder)) {
+                    status(responder);
+                }
+            }
+            case CallKind.DIGEST -> responder.answer(digest.handle(request));
             default -> tasks.handle(from, kind, in, responder);
         }
     }
 
-    /** @param meant the member whose report the caller wants. A stale name may have led it here instead. */
-    private void status(long meant, Responder responder) {
-        if (meant != node.id()) {
-            responder.refuse(Ids.nameOf(node.id()) + " listens there");
-            return;
-        }
+    private void tryPin(long deadlineNanos, Responder responder) {
+        node.readAt(0, deadlineNanos, orRefusal(responder, applied -> {
+            if (!digest.tryPin(() -> responder.answer(new byte[0]))) {
+                responder.refuse(Ids.nameOf(node.id()) + " is writing a snapshot");
+            }
+        }));
+    }
+
+    private void status(Responder responder) {
         localStatus.status(
                 timing.requestDeadlineNanos(),
                 orRefusal(

@@ -8,6 +8,7 @@ import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.ForeignLeaders;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.internal.version.GroupVersions;
@@ -42,6 +43,11 @@ public interface GroupContext {
 
     /** Sends single calls, once the port is open. The group does not close it. */
     Caller caller();
+
+    /** Decodes the results that the leader sends to this member. */
+    default ResultDecoder results() {
+        return ResultDecoder.AT_ONCE;
+    }
 
     /** Carries the node's messages. Not called before {@link NodeStart#run}. */
     Transport transport();

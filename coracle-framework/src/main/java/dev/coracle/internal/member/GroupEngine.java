@@ -5,11 +5,13 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.WarningSource;
 import dev.coracle.World;
+import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.GuardedWarnings;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.RequiringSource;
 import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
@@ -25,9 +27,16 @@ import dev.coracle.internal.membership.Leadership;
 import dev.coracle.internal.membership.Promotion;
 import dev.coracle.internal.read.Reads;
 import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.Route;
 import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.route.LocalCaller;
+import dev.coracle.internal.route.MemberLocator;
+import dev.coracle.internal.route.Peers;
+import dev.coracle.internal.route.RemoteRoute;
+import dev.coracle.internal.route.Sender;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
@@ -43,6 +52,8 @@ import dev.coracle.internal.version.VersionGate;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -83,6 +94,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final GroupCalls calls;
     private final GroupObserver observer;
 
+    /** For queries, which must not be repeated as readily as the tasks on {@link #route}. */
+    private final Route queryRoute;
+
     /** Built at its first use. None of its parts changes, so threads that race build equal ones. */
     private volatile @Nullable TaskContext taskContext;
 
@@ -112,7 +126,13 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         joiners = new PendingJoiners(contacts);
 
         route = new MemberRoute(
-                node, this::taskContext, context.dialect().foreignLeaders(), timer, timing, threads.codecs());
+                node,
+                this::taskContext,
+                context.dialect().foreignLeaders(),
+                timer,
+                timing,
+                threads.codecs(),
+                context.results());
         requests = new PendingRequests(
                 new MemberOrigin(route, resources.callbacks, node, view, counters),
                 settings.maxPendingBytes,
@@ -150,6 +170,15 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         TaskHandler<C, R> tasks =
                 new TaskHandler<>(settings, replica.format(), node, this::taskContext, route, gate, queries);
         calls = new GroupCalls(context.identity(), node, view, tasks, status, snapshots, digest, worker, timing);
+        Sender sender = Sender.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
+        CallHandler own = calls::handle;
+        queryRoute = new RemoteRoute(
+                sender,
+                new MemberLocator(node, contacts, new Peers(sender, context.caller()), new LocalCaller(() -> own)),
+                new ParkedAttempts(),
+                context.results(),
+                RemoteRoute.Limit.NONE);
+
         observer = new GroupObserver(
                 node,
                 counters,
@@ -161,6 +190,14 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 worker,
                 timing.clock(),
                 resources.log);
+    }
+
+    /** Puts a query to the leader's state machine. */
+    public CompletableFuture<R> query(C question, Duration timeout, boolean mayWait) {
+        return context.identity().dialect() == Dialect.NATIVE
+                ? commands.query(queryRoute, question, timeout, mayWait)
+                : requests.failed(requests.exception(
+                        Replies.refused("a cluster of raft-rs's dialect has no queries; use read instead")));
     }
 
     private Replica<C, R> newReplica(LogFormat format) {
@@ -297,7 +334,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     private void failParkedRequests() {
-        route.parked().forEach(attempt -> resources.closeQuietly(() -> attempt.stop(route.notRunning())));
+        route.parked().list().forEach(attempt -> resources.closeQuietly(() -> attempt.stop(route.notRunning())));
     }
 
     /** Hands leadership over, stops the member, and waits until it is down. */

@@ -81,7 +81,7 @@ public final class GroupObserver implements RaftObserver {
             listeners.leaderChanged(node, leader, term);
             if (leader != RawNode.NONE) {
                 protocol.get().leaderChanged(leader);
-                route.wakeAll();
+                route.parked().wakeAll();
                 protocol.get().announce();
             }
         });

@@ -3,6 +3,7 @@ package dev.coracle.internal.membership;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -50,7 +51,7 @@ public record AnnounceTask(long id, String address, long incarnation) implements
         local.withMembership(deadlineNanos, reply, members -> {
             MemberTable.Details known = members.table().member(id);
             if (known == null) {
-                reply.failed(Replies.refused(noMember(id)));
+                reply.failed(Replies.refused(Refusal.NO_MEMBER.words(Ids.nameOf(id))));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
                 // Either a copy of its directory is running, or its old connection is still open and it will retry.
                 reply.failed(Replies.refused(
@@ -59,11 +60,6 @@ public record AnnounceTask(long id, String address, long incarnation) implements
                 updateMember(known, local, deadlineNanos, reply);
             }
         });
-    }
-
-    /** The refusal for a node that is not a member. Part of the protocol: released versions send and parse it. */
-    static String noMember(long id) {
-        return Ids.nameOf(id) + " is no member";
     }
 
     void updateMember(MemberTable.Details known, TaskContext local, long deadlineNanos, Reply<Done> reply) {

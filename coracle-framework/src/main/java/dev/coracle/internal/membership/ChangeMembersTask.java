@@ -2,6 +2,7 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -91,7 +92,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     private @Nullable String refusal(Membership members, TaskContext local) {
         if (isSelfPromotion() && !members.configuration().contains(sender)) {
-            return AnnounceTask.noMember(sender);
+            return Refusal.NO_MEMBER.words(Ids.nameOf(sender));
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
             return "changes: " + changes.size() + " changes and " + addresses.size()

@@ -3,6 +3,7 @@ package dev.coracle.internal.membership;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
@@ -180,7 +181,7 @@ public final class LeaderSearch {
     private void onAnnounced(@Nullable Throwable failure) {
         announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
-        if (text.endsWith(AnnounceTask.noMember(node.id()))) {
+        if (Refusal.NO_MEMBER.ends(text, Ids.nameOf(node.id()))) {
             departure.stopAsUnknown(text);
         }
     }

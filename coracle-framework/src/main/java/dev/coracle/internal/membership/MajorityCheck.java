@@ -1,6 +1,7 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.request.TaskContext;
@@ -39,9 +40,6 @@ final class MajorityCheck {
         /** All that are already members. Used for a joiner's promotion, which no operator has requested. */
         ALL
     }
-
-    /** Marks the refusal of a joiner that must wait for other members. Released leaders send the same text. */
-    static final String WAITS_FOR_OTHERS = "no voter is added meanwhile";
 
     private static final long FIRST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -225,7 +223,7 @@ final class MajorityCheck {
         if (address == null || leftNanos <= 0 || !asked.add(voter)) {
             return;
         }
-        byte[] request = Calls.awaitAppliedRequest(index, leftNanos);
+        byte[] request = Calls.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // The first release and raftify refuse this call. For them, storing the barrier is enough.
@@ -258,7 +256,7 @@ final class MajorityCheck {
         List<Long> members = VoterChange.without(lagging, change.newcomers());
         return members.isEmpty()
                 ? null
-                : describe(members, status) + ", and " + WAITS_FOR_OTHERS
+                : describe(members, status) + ", and " + Refusal.WAITS_FOR_OTHERS.words()
                         + ": start or repair each lagging member, or remove it if it does not come back";
     }
 

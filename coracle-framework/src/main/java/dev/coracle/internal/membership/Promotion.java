@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.GroupStorage;
@@ -138,7 +139,7 @@ public final class Promotion {
             if (changed && isWaiting() && !node.hasStopped()) {
                 log.delay(warning());
             }
-            if (reason.contains(MajorityCheck.WAITS_FOR_OTHERS)) {
+            if (Refusal.WAITS_FOR_OTHERS.isIn(reason)) {
                 promoted.complete(Done.DONE);
             }
             worker.schedule(this::catchUp, timing.electionNanos());

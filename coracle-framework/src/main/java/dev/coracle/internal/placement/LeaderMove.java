@@ -49,7 +49,7 @@ record LeaderMove(TaskContext local, Route route, List<Long> candidates, long de
             transfer(id, next);
         } else {
             long nanos = proofNanos();
-            byte[] request = Calls.awaitAppliedRequest(index, nanos);
+            byte[] request = Calls.awaitAppliedRequest(id, index, nanos);
             var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
                     .whenComplete((response, error) -> {
                         if (error == null) {

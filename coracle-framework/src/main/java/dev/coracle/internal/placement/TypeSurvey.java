@@ -83,10 +83,9 @@ public final class TypeSurvey {
     }
 
     private CompletableFuture<Set<String>> typesOf(long voter) {
-        return HostStatusCall.ask(caller, 0, Objects.requireNonNullElse(contacts.addressOf(voter), ""), timeout)
+        return HostStatusCall.ask(caller, 0, voter, Objects.requireNonNullElse(contacts.addressOf(voter), ""), timeout)
                 .thenApply(reply -> reply.status().groups().stream()
-                        // Another host may answer at an outdated address.
-                        .filter(group -> reply.id() == voter && provesType(group))
+                        .filter(group -> provesType(group))
                         .map(GroupStatus::type)
                         .collect(Collectors.toSet()));
     }

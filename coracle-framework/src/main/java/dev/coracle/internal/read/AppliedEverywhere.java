@@ -62,7 +62,7 @@ final class AppliedEverywhere {
         }
         for (Member other : others) {
             long leftNanos = Math.max(1, deadlineNanos - timing.nanoTime());
-            byte[] request = Calls.awaitAppliedRequest(index, Attempt.forwardedTimeout(leftNanos));
+            byte[] request = Calls.awaitAppliedRequest(other.id(), index, Attempt.forwardedTimeout(leftNanos));
             try {
                 var unused = caller.call(other.address(), CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                         .whenComplete((response, error) -> {

@@ -19,6 +19,7 @@ public final class MemberRoute extends Route {
     private final RequestTimer timer;
     private final Timing timing;
     private final Executor codecs;
+    private final ResultDecoder results;
 
     public MemberRoute(
             NodeSlot node,
@@ -26,13 +27,16 @@ public final class MemberRoute extends Route {
             ForeignLeaders foreign,
             RequestTimer timer,
             Timing timing,
-            Executor codecs) {
+            Executor codecs,
+            ResultDecoder results) {
+        super(new ParkedAttempts());
         this.node = node;
         this.context = context;
         this.foreign = foreign;
         this.timer = timer;
         this.timing = timing;
         this.codecs = codecs;
+        this.results = results;
     }
 
     @Override
@@ -112,7 +116,7 @@ public final class MemberRoute extends Route {
         new RemoteReply(codecs) {
             @Override
             protected void onReply(byte[] reply) {
-                attempt.onReply(reply, leader);
+                results.decode(attempt, reply, leader);
             }
 
             @Override

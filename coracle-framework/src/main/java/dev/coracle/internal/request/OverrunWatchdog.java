@@ -22,10 +22,7 @@ public final class OverrunWatchdog {
 
     private final Route route;
 
-    /**
-     * May hold all open queries of a host's own client. Whoever removes a request must complete it. Guarded by this, like
-     * {@link #scheduled}.
-     */
+    /** Whoever removes a request must complete it. Guarded by this, like {@link #scheduled}. */
     private final Set<Request> running = new LinkedHashSet<>();
 
     private boolean scheduled;

@@ -30,6 +30,7 @@ public final class PendingRequests {
     private final Duration timeout;
 
     private final Consumer<RaftException.Kind> countFailedCommand;
+    private final Consumer<RaftException.Kind> countFailedRead;
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
@@ -44,6 +45,7 @@ public final class PendingRequests {
         this.maxPendingBytes = maxPendingBytes;
         this.timeout = timeout;
         countFailedCommand = origin::commandFailed;
+        countFailedRead = kind -> origin.readFailed();
     }
 
     public Duration timeout() {
@@ -67,11 +69,17 @@ public final class PendingRequests {
 
     /** Sends a task to the leader, unless too many bytes are pending. */
     public <T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<T> task, int bytes, Duration timeout) {
+        return send(origin.route(), task, bytes, timeout);
+    }
+
+    /** The same on another route of this origin. */
+    public <T extends @Nullable Object> CompletableFuture<T> send(
+            Route route, LeaderTask<T> task, int bytes, Duration timeout) {
         long timeoutNanos = nanosOf(timeout);
         Promise<T> promise = origin.newPromise();
-        Request<T> pending = newCommand(promise, bytes);
+        Request<T> pending = new Request<>(
+                promise, REQUEST_OVERHEAD_BYTES + bytes, task.isReadOnly() ? countFailedRead : countFailedCommand);
         if (pending.tryAdmit()) {
-            Route route = origin.route();
             new Attempt<>(route, task, route.nanoTime() + timeoutNanos, pending).begin(timeoutNanos);
         }
         return promise;
@@ -109,7 +117,7 @@ public final class PendingRequests {
     }
 
     public <T extends @Nullable Object> Request<T> newRead(Promise<T> promise) {
-        return new Request<>(promise, REQUEST_OVERHEAD_BYTES, kind -> origin.readFailed());
+        return new Request<>(promise, REQUEST_OVERHEAD_BYTES, countFailedRead);
     }
 
     public <T extends @Nullable Object> Request<T> newCommand(Promise<T> promise, int commandBytes) {

@@ -1,20 +1,20 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.node.Failure;
-import java.util.List;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Delivers attempts to the leader, and holds ("parks") those that await a retry. Thread-safe. */
 public abstract class Route {
-    /** Sorted by attempt number, so that the oldest is retried first. */
-    private ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
-
+    private final ParkedAttempts parked;
     private final AtomicLong attempts = new AtomicLong();
 
     @SuppressWarnings("this-escape") // The watchdog's constructor only stores the route.
     private final OverrunWatchdog overruns = new OverrunWatchdog(this);
+
+    protected Route(ParkedAttempts parked) {
+        this.parked = parked;
+    }
 
     public abstract long nanoTime();
 
@@ -44,9 +44,8 @@ public abstract class Route {
         return overruns;
     }
 
-    /** For a route that sends the attempts of another one: it lists and wakes those. Called before this route is used. */
-    public final void parkWith(Route owner) {
-        parked = owner.parked;
+    public final ParkedAttempts parked() {
+        return parked;
     }
 
     final long nextAttempt() {
@@ -55,8 +54,8 @@ public abstract class Route {
 
     /** Retries an attempt after a delay, or earlier if the leader changes. */
     final void park(Attempt<?> attempt, long delayNanos) {
-        parked.put(attempt.number(), attempt);
-        // Must follow the put: otherwise an earlier timer could wake the attempt first, and leak the map entry.
+        parked.add(attempt);
+        // Must follow the addition: otherwise an earlier timer could wake the attempt first, and leak the map entry.
         attempt.markParked();
         schedule(attempt::wake, delayNanos);
         if (hasStopped()) {
@@ -66,16 +65,6 @@ public abstract class Route {
     }
 
     final void unpark(Attempt<?> attempt) {
-        parked.remove(attempt.number());
-    }
-
-    /** Retries all parked attempts immediately. */
-    public final void wakeAll() {
-        List.copyOf(parked.values()).forEach(Attempt::wake);
-    }
-
-    /** The parked attempts, oldest first. */
-    public final List<Attempt<?>> parked() {
-        return List.copyOf(parked.values());
+        parked.remove(attempt);
     }
 }

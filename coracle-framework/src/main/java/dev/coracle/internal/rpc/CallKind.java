@@ -1,11 +1,11 @@
 package dev.coracle.internal.rpc;
 
-/** The kinds of calls that a member serves. The numbers are part of the wire format. */
+/** The kinds of calls that a member serves. The numbers are part of the wire format. See also {@link Receiver}. */
 public final class CallKind {
     /** Returns the receiver's {@link Identity}. */
     public static final int IDENTIFY = 1;
 
-    /** Confirms that an id may be used with an incarnation. The empty reply is sent once that is durable. */
+    /** Confirms that an id may be used with an incarnation. The reply is sent once that is durable, and may hold the receiver's id. */
     public static final int CONFIRM_IDENTITY = 2;
 
     /** Returns a ticket: an id and the other data that a node needs to join. */
@@ -68,7 +68,7 @@ public final class CallKind {
     /** Returns the members and the leader as a {@link MemberList}. */
     public static final int MEMBERS = 21;
 
-    /** Returns the receiver's {@code MemberReport}. The request may hold the id of the member that is meant. */
+    /** Returns the receiver's {@code MemberReport}. */
     public static final int STATUS = 22;
 
     /** Takes a snapshot on the receiver and returns its index. */

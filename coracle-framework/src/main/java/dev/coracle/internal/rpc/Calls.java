@@ -1,6 +1,7 @@
 package dev.coracle.internal.rpc;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Failure;
@@ -55,8 +56,8 @@ public final class Calls {
     }
 
     /** Encodes a {@link CallKind#AWAIT_APPLIED} request. */
-    public static byte[] awaitAppliedRequest(long index, long timeoutNanos) {
-        return new ByteWriter().int64(index).int64(timeoutNanos).toByteArray();
+    public static byte[] awaitAppliedRequest(long receiver, long index, long timeoutNanos) {
+        return Receiver.append(new ByteWriter().int64(index).int64(timeoutNanos), receiver);
     }
 
     /** Adapts a decoder for {@code thenApply}. A malformed reply fails the future with an {@link IOException}. */
@@ -87,7 +88,7 @@ public final class Calls {
 
     /** Whether the refusal of a well-formed call shows that the receiver's version does not know its kind. */
     public static boolean isUnknownKind(int kind, String refusal) {
-        return refusal.contains("request of kind " + kind + ": ");
+        return Refusal.UNREADABLE_CALL.isIn(refusal, kind);
     }
 
     public static boolean isOtherCluster(Throwable error) {
@@ -99,6 +100,13 @@ public final class Calls {
         return isOtherCluster(error)
                 ? new Failure(Failure.Kind.NO_LEADER, leader, text(error))
                 : failure(error, leader);
+    }
+
+    /** Whether the call has never left, because no connection could be made. */
+    public static boolean foundNoConnection(Throwable error) {
+        return cause(error) instanceof CallException call
+                && call.kind() == CallException.Kind.UNREACHABLE
+                && !call.mayHaveArrived();
     }
 
     /** Whether the call failed because a certificate was rejected. */

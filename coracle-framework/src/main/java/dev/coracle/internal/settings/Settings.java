@@ -128,6 +128,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public int segmentBytes = 64_000_000;
     public int maxEntryBytes = 1 << 20;
     public long maxPendingBytes = 64 << 20;
+    public boolean repeatLostQueries = true;
 
     /** {@link #maxPendingBytes} if the application has set it, and otherwise 0. */
     public long reservedRequestBytes;
@@ -192,6 +193,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         replica.heartbeatTicks = host.heartbeatTicks;
         replica.applicationVersion = host.applicationVersion;
         replica.maxPendingBytes = Math.max(maxPendingBytes, host.maxPendingBytes);
+        replica.repeatLostQueries = host.repeatLostQueries;
         replica.storageObserver = host.storageObserver;
         return replica;
     }

@@ -10,6 +10,8 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.Receiver;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,9 +35,14 @@ public final class HostStatusCall {
     }
 
     /** Asks a host. See {@link Calls#send} for the cluster id. */
-    public static CompletableFuture<Content> ask(Caller caller, long clusterId, String address, Duration timeout) {
+    public static CompletableFuture<Content> ask(
+            Caller caller, long clusterId, long host, String address, Duration timeout) {
         return Calls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
-                .thenApply(Calls.decoding(address, HostStatusCall::decode));
+                .thenApply(Calls.decoding(address, HostStatusCall::decode))
+                .thenCompose(reply -> reply.id == host
+                        ? CompletableFuture.completedFuture(reply)
+                        : CompletableFuture.failedFuture(
+                                new IOException(address + ": " + Receiver.mistaken(reply.id))));
     }
 
     public static byte[] encode(Content content) {

@@ -13,6 +13,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Vitals;
 import dev.coracle.transport.grpc.CallException;
@@ -38,8 +39,7 @@ public final class StatusCall {
 
     /** The variant for clients, whose {@link Caller} does not add the cluster id itself. */
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
-        // Another member at that address refuses the call, unless its version ignores the request's bytes.
-        byte[] request = new ByteWriter().int64(member.id()).toByteArray();
+        byte[] request = Receiver.append(new ByteWriter(), member.id());
         CompletableFuture<byte[]> reply =
                 Calls.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
         return reply.handle((bytes, error) -> {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.tls;
 
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.Connection;
@@ -199,7 +200,7 @@ public record CertificateRoles(List<String> names, String objection) {
 
     private Verdict notAMember() {
         return refused(
-                "the certificate is not that of a member",
+                Refusal.NOT_A_MEMBERS_CERTIFICATE.words(),
                 "the URI " + MEMBER + " and the member's host, or the URI " + MEMBER + "/ID");
     }
 

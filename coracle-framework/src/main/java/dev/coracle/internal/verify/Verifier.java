@@ -6,6 +6,7 @@ import dev.coracle.SessionId;
 import dev.coracle.Verification;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.command.CloseSessionTask;
@@ -15,6 +16,7 @@ import dev.coracle.internal.request.Route;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.HangingPins;
+import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -100,7 +102,7 @@ public final class Verifier {
         Member member = candidates.get(0);
         Runnable tryOthers = () -> tryPin(candidates.subList(1, candidates.size()), next, onSilence);
         long startNanos = Math.max(1, patienceNanos / 8);
-        byte[] probe = Calls.awaitAppliedRequest(0, startNanos);
+        byte[] probe = Calls.awaitAppliedRequest(member.id(), 0, startNanos);
         var unused = Calls.send(
                         caller,
                         clusterId,
@@ -113,7 +115,7 @@ public final class Verifier {
                         tryOthers.run();
                         return;
                     }
-                    byte[] request = new ByteWriter().int64(startNanos).toByteArray();
+                    byte[] request = Receiver.append(new ByteWriter().int64(startNanos), member.id());
                     Duration timeout = Duration.ofNanos(Math.max(1, leftNanos() / 2));
                     var unusedTrial = Calls.send(
                                     caller, clusterId, member.address(), CallKind.TRY_PIN, request, timeout)
@@ -234,8 +236,7 @@ public final class Verifier {
         if (!Calls.is(CallException.Kind.REFUSED, error)) {
             return DigestReply.failed("it does not answer: " + text);
         }
-        // Released members have no code for an unknown call. With certificate roles they take it for a member's call.
-        boolean older = text.contains("request of kind " + CallKind.DIGEST) || text.contains("is not that of a member");
+        boolean older = Calls.isUnknownKind(CallKind.DIGEST, text) || Refusal.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
         return DigestReply.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
     }
 

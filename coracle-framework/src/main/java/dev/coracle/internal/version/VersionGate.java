@@ -2,6 +2,7 @@ package dev.coracle.internal.version;
 
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -84,17 +85,14 @@ public final class VersionGate {
                     "the leader, " + Ids.nameOf(failure.leader())
                             + ", or the member that forwards to it runs an older Coracle");
         }
-        if (needed.isFlagged() && !needed.onDisk() && isAboutMachines(failure.text())) {
+        boolean blamesMachine =
+                Refusal.MACHINE_ON_HEAP.isIn(failure.text()) || Refusal.MACHINE_ON_DISK.isIn(failure.text());
+        if (needed.isFlagged() && !needed.onDisk() && blamesMachine) {
             return refusal(needed, "the leader runs an older Coracle");
         }
         return failure.certainty() == Failure.Certainty.UNKNOWN
                 ? refusal(needed, "the leader has not confirmed it (" + failure.text() + ")")
                 : failure;
-    }
-
-    /** A leader of release 86047c16 takes every level above 3 for a machine on disk, and blames each member for its own. */
-    private static boolean isAboutMachines(String refusal) {
-        return refusal.contains("has its state machine on the heap") || refusal.contains("(a DiskStateMachine)");
     }
 
     /** Every release reports this kind at once, as a refusal that may be retried. It would not know a new kind. */

@@ -66,6 +66,10 @@ class AttemptTest {
         private long nowNanos;
         private Attempt<?> interrupted;
 
+        Script() {
+            super(new ParkedAttempts());
+        }
+
         void answer(byte[]... next) {
             answers.clear();
             answers.addAll(Arrays.asList(next));
@@ -83,7 +87,7 @@ class AttemptTest {
 
         @Override
         public void schedule(Runnable task, long delayNanos) {
-            if (!parked().isEmpty()) {
+            if (!parked().list().isEmpty()) {
                 nowNanos += delayNanos;
                 task.run();
             }

@@ -1,6 +1,7 @@
 package dev.coracle.internal.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
@@ -8,6 +9,7 @@ import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
 import dev.coracle.Stock;
 import dev.coracle.TestCertificate;
 import dev.coracle.TlsFiles;
@@ -148,6 +150,25 @@ class CertificateRolesTest {
                         .as("%s, %s: %s", row.get(0), roles.get(i), failure)
                         .isEqualTo(row.get(i + 1));
             }
+        }
+    }
+
+    @Test
+    void aClientWithoutARoleIsRefusedForGood() throws Exception {
+        TestCertificate plain = generate("plain", HERE);
+        String trusted = member.certificate() + plain.certificate();
+        try (var strict = builder(member.files(directory, "strict", trusted))
+                        .certificateRoles(true)
+                        .start();
+                RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
+                        .addresses(strict.raftAddress())
+                        .tls(plain.files(directory, "plain", trusted).channel())
+                        .requestTimeout(Duration.ofMinutes(1))
+                        .open()) {
+            RaftException failure = RaftException.of(catchThrowable(client.propose("+1")::join));
+
+            assertThat(failure).hasMessageContaining("coracle:client");
+            assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.NOT_DONE);
         }
     }
 

@@ -372,9 +372,21 @@ final class HarnessBugs {
             new Mutant(
                     "a client's requests name no cluster",
                     WHO,
-                    "internal/client/ClientTarget.java",
-                    "caller, found.clusterId(), found.address(), attempt.task(),",
-                    "caller, 0, found.address(), attempt.task(),"),
+                    "internal/route/Try.java",
+                    "TaskCalls.send(target.caller, target.clusterId,",
+                    "TaskCalls.send(target.caller, 0,"),
+            new Mutant(
+                    "a connection stays where a stale name has led it",
+                    SERVES,
+                    "transport/grpc/internal/dial/NameWatch.java",
+                    "onMoved.accept(connection.address);",
+                    ""),
+            new Mutant(
+                    "a member answers a call that is meant for another",
+                    READS,
+                    "internal/rpc/Receiver.java",
+                    "named == RawNode.NONE || named == ownId",
+                    "true"),
             new Mutant(
                     "a check's refusal lifts the doubt of an earlier try",
                     ONCE,

@@ -57,9 +57,9 @@ final class HostBugs {
             new Mutant(
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
-                    "internal/client/GroupRoute.java",
-                    ": Calls.failure(error, target.id);",
-                    ": Replies.failure(Failure.Kind.NO_LEADER, Calls.text(error));"),
+                    "internal/route/HostLocator.java",
+                    "Calls.leaderFailure(error, host).kind()",
+                    "Failure.Kind.NO_LEADER"),
             new Mutant(
                     "a replaced host is removed before its groups have dropped it",
                     "CERTAINTY",

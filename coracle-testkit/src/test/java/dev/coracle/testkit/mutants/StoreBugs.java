@@ -26,6 +26,12 @@ final class StoreBugs {
                     "checks.tick();",
                     ""),
             bug(
+                    "a process asks its own member although that is behind",
+                    Invariant.STALLED_MEMBER_BLOCKS_NOBODY,
+                    "member/OwnQuestions.java",
+                    "setBehind(failed",
+                    "setBehind(false"),
+            bug(
                     "revisions do not jump in a restored cluster",
                     Invariant.TOKENS_RISE,
                     "model/Transition.java",

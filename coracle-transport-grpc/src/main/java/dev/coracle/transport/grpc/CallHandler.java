@@ -15,7 +15,8 @@ public interface CallHandler {
 
         /**
          * Answers a request that has changed nothing. If too many answers wait, the transport may discard this one. It
-         * then hands the request to the handler again later, or refuses it as {@link CallException.Kind#OVERLOADED}.
+         * then hands the request to the handler again later, or refuses it as {@link CallException.Kind#OVERLOADED}. An answer
+         * beyond {@link GrpcTransportConfig.Builder#maxAnswerBytes} becomes a refusal.
          *
          * @param patience how much longer the caller waits
          */

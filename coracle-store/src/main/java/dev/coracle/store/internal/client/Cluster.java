@@ -14,19 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The way to the store's state machine: through this process's own member, or through a client. */
 public interface Cluster extends AutoCloseable {
-    /**
-     * The reason with which a member refuses everything until the state is bound to its cluster. Clients of all versions then
-     * repeat the request, so a leader also holds back writes with it.
-     */
-    String STARTING = "the store is starting";
-
-    /** How the reason begins with which a leader refuses growth, because a member's heap would not hold it. */
-    String FULL = "the store is full: ";
-
     /** Proposes a command outside of any session. */
     CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
 
-    /** Makes one try of a request, or fails with {@link #STARTING} while this process has too many writes under way. */
+    /** Makes one try of a request, or fails with {@link Refusal#STARTING} while this process has too many writes under way. */
     default CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
         return send.get();
     }

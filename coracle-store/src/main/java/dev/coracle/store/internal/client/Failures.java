@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.client;
 
-import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.store.StoreException;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
 /** Classifies what requests fail with. */
@@ -39,34 +39,19 @@ public final class Failures {
         if (cause(failure) instanceof RaftException raft) {
             return raft.kind() != RaftException.Kind.REFUSED
                     || raft.certainty() != RaftException.Certainty.NOT_DONE
-                    || isMemberFault(raft);
+                    || Refusal.MEMBER_FAULT.matches(raft);
         }
         return is(StoreException.Kind.OVERLOADED, failure);
-    }
-
-    /**
-     * Whether the framework has refused a question because the member threw, hung or failed. Members of earlier versions also
-     * report a timeout like this. The store's own refusals are replies.
-     */
-    private static boolean isMemberFault(RaftException failure) {
-        return failure.getCause() instanceof CommandRefusedException refusal
-                && refusal.getMessage().startsWith("the query ");
-    }
-
-    /** Whether a member has refused a request because its store is starting. */
-    static boolean isStarting(Throwable failure) {
-        Throwable cause = cause(failure);
-        return (cause instanceof RaftException ? cause.getCause() : cause) instanceof CommandRefusedException refusal
-                && refusal.getMessage().equals(Cluster.STARTING);
     }
 
     /** The store's own refusal if the leader had no room for a command, and otherwise the failure itself. */
     static RuntimeException orFull(RaftException failure) {
         // After a try whose outcome is unknown, a refusal says nothing about the command.
-        return failure.certainty() == RaftException.Certainty.NOT_DONE
-                        && failure.getCause() instanceof CommandRefusedException refusal
-                        && refusal.getMessage().startsWith(Cluster.FULL)
-                ? new StoreException(StoreException.Kind.FULL, refusal.getMessage())
+        return failure.certainty() == RaftException.Certainty.NOT_DONE && Refusal.FULL.matches(failure)
+                ? new StoreException(
+                        StoreException.Kind.FULL,
+                        String.valueOf(
+                                Objects.requireNonNull(failure.getCause()).getMessage()))
                 : failure;
     }
 

@@ -164,7 +164,7 @@ public final class Polls {
                 poll.complete(reply);
             } else if (!timedOut
                     && !Failures.isOverload(problem)
-                    && (failure == null || !Failures.isStarting(failure))) {
+                    && (failure == null || !Refusal.STARTING.matches(failure))) {
                 poll.completeExceptionally(problem);
             } else {
                 if (scheduler.nanoTime() - poll.sinceNanos >= TIMEOUT.toNanos()) {

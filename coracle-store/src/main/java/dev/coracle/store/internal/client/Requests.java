@@ -71,6 +71,11 @@ public final class Requests {
         return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
+    /** Asks beside the quota, for the few questions on which the holds of this process depend. */
+    public CompletableFuture<Reply> check(Request.Question question, Duration limit) {
+        return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
+    }
+
     public Polls polls() {
         return polls;
     }
@@ -162,7 +167,7 @@ public final class Requests {
         RaftException raft = RaftException.of(failure);
         boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
                 && raft.certainty() != RaftException.Certainty.UNKNOWN;
-        if (!expired && !Failures.isStarting(failure)) {
+        if (!expired && !Refusal.STARTING.matches(failure)) {
             outcome.completeExceptionally(Failures.orFull(raft));
         } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
             if (expired) {

@@ -81,6 +81,10 @@ final class ProcessLease {
         }
     }
 
+    synchronized boolean hasClaims() {
+        return !claims.isEmpty();
+    }
+
     synchronized List<Held> holds() {
         return List.copyOf(holds.values());
     }

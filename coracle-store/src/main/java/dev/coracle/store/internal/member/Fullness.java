@@ -4,7 +4,7 @@ import dev.coracle.Usage;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.State;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,14 +53,15 @@ record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused
         List<String> warnings = new ArrayList<>();
         long limit = state.limits().liveBytes();
         if (isAtLimit() || state.liveBytes() >= NEARLY * limit) {
-            warnings.add((isAtLimit() ? Cluster.FULL : NEARLY_FULL) + "it has " + HeapBudget.sizeOf(state.liveBytes())
-                    + ", and its limit is " + HeapBudget.sizeOf(limit) + "; delete keys, or raise the limit");
+            warnings.add((isAtLimit() ? Refusal.FULL.words() : NEARLY_FULL) + "it has "
+                    + HeapBudget.sizeOf(state.liveBytes()) + ", and its limit is " + HeapBudget.sizeOf(limit)
+                    + "; delete keys, or raise the limit");
         }
         if (tightest == null) {
             return warnings;
         }
         if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
-            warnings.add((isHeapFull() ? Cluster.FULL : NEARLY_FULL) + ofHeap(tightest, state));
+            warnings.add((isHeapFull() ? Refusal.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
         } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
             // The default is only logged: a small store on a small heap needs no attention.
             warnings.add(ofLimit(tightest, limit));

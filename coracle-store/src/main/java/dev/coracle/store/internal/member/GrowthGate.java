@@ -2,7 +2,7 @@ package dev.coracle.store.internal.member;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
@@ -88,12 +88,12 @@ final class GrowthGate {
             return;
         }
         if (!caughtUp) {
-            throw new CommandRefusedException(Cluster.STARTING);
+            throw Refusal.STARTING.exception();
         }
         requireRoomForItself(cost, state);
         State.Growth growth = tightest.freeBytes(state) <= 0 ? growthBy(request, state) : State.Growth.NONE;
         if (growth == State.Growth.NET) {
-            throw new CommandRefusedException(Cluster.FULL + Fullness.ofHeap(tightest, state));
+            throw Refusal.FULL.exception(Fullness.ofHeap(tightest, state));
         }
         // Ordinary steps of compaction are within the heap's reserve. Only a member that is alone has no room for more.
         long earlierBytes =
@@ -105,7 +105,7 @@ final class GrowthGate {
                     || admitted >= unaskedLimit
                     || !hasRoom(cost, pending + earlierBytes, state)) {
                 heldBack = true;
-                throw new CommandRefusedException(Cluster.STARTING);
+                throw Refusal.STARTING.exception();
             }
             admitted += cost;
             pending += cost;
@@ -128,8 +128,8 @@ final class GrowthGate {
     private void requireRoomForItself(long cost, State state) {
         for (HeapBudget budget : budgets) {
             if (cost > HUGE_BYTES && cost / WriteCost.COPIES > budget.historyBytes(state)) {
-                throw new CommandRefusedException(Cluster.FULL + "the transaction has too many puts, since "
-                        + budget.describe() + "; split it, or restart that member with a larger heap (-Xmx)");
+                throw Refusal.FULL.exception("the transaction has too many puts, since " + budget.describe()
+                        + "; split it, or restart that member with a larger heap (-Xmx)");
             }
         }
     }

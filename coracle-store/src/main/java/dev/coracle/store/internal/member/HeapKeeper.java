@@ -4,7 +4,7 @@ import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.store.Store;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -113,7 +113,7 @@ final class HeapKeeper {
         }
         if (fullness.isHeapFull() && nowNanos - nextWarningNanos >= 0) {
             nextWarningNanos = nowNanos + WARNING_NANOS;
-            LOG.warn("{}{}", Cluster.FULL, Fullness.ofHeap(tightest, fullness.state()));
+            LOG.warn("{}{}", Refusal.FULL.words(), Fullness.ofHeap(tightest, fullness.state()));
         }
         long limit = fullness.state().limits().liveBytes();
         if (limit > tightest.limitBytes() && limit != warnedLimit) {

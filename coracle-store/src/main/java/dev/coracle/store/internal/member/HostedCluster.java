@@ -1,7 +1,6 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.ClientSession;
-import dev.coracle.CommandRefusedException;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
@@ -9,6 +8,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -79,7 +79,7 @@ public final class HostedCluster implements Cluster {
     /** Has the question asked again within its deadline, which then goes to another host. */
     private CompletableFuture<Reply> repeatIfStopped(Throwable failure) {
         boolean stopped = RaftException.of(failure).kind() == RaftException.Kind.STOPPED;
-        return CompletableFuture.failedFuture(stopped ? new CommandRefusedException(STARTING) : failure);
+        return CompletableFuture.failedFuture(stopped ? Refusal.STARTING.exception() : failure);
     }
 
     /** Watches and waiters ask again by themselves if the replica stops. */

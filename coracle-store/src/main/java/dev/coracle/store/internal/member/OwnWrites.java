@@ -1,7 +1,6 @@
 package dev.coracle.store.internal.member;
 
-import dev.coracle.CommandRefusedException;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
@@ -33,7 +32,7 @@ final class OwnWrites {
         boolean sent = false;
         try {
             if (underWay.getAndAdd(cost) >= tightest.roomBeside(cost, state)) {
-                return CompletableFuture.failedFuture(new CommandRefusedException(Cluster.STARTING));
+                return CompletableFuture.failedFuture(Refusal.STARTING.exception());
             }
             CompletableFuture<Reply> reply = send.get();
             var unused = reply.whenComplete((done, failure) -> underWay.addAndGet(-cost));

@@ -70,7 +70,17 @@ public final class Questions {
     private static boolean isQuick(Request request) {
         return request instanceof Request.Status
                 || (request instanceof Request.Inspect inspect && !inspect.withKeys())
-                || (request instanceof Request.Page page && page.get().span().isSingle());
+                || (request instanceof Request.Page page && page.get().span().isSingle())
+                || (request instanceof Request.Read read && onlyFindsKeys(read.txn()));
+    }
+
+    /** That is how holds are checked, which would be lost if they waited behind slow reads. */
+    private static boolean onlyFindsKeys(Op.Txn txn) {
+        return txn.conditions().isEmpty()
+                && txn.success().stream()
+                        .allMatch(op -> op instanceof Op.Get get
+                                && get.span().isSingle()
+                                && get.content() != Op.Get.Content.ENTRIES);
     }
 
     private Reply read(State state, Request request) {

@@ -10,7 +10,7 @@ import dev.coracle.WarningSource;
 import dev.coracle.node.Clock;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
@@ -118,7 +118,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
             throw refusal(partial);
         }
         if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
-            throw new CommandRefusedException(Cluster.STARTING);
+            throw Refusal.STARTING.exception();
         }
         gate.admit(request, state);
     }
@@ -182,7 +182,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         }
         Questions answers = questions;
         if (answers == null || !isReady()) {
-            return CompletableFuture.failedFuture(new CommandRefusedException(Cluster.STARTING));
+            return CompletableFuture.failedFuture(Refusal.STARTING.exception());
         }
         return answers.answer(state, request, timeLeft);
     }

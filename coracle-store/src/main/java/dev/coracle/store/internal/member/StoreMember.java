@@ -1,7 +1,6 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.ClientSession;
-import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.store.StoreCapacity;
@@ -30,6 +29,7 @@ public final class StoreMember implements Cluster {
     private final Questions questions;
     private final HeapKeeper heaps;
     private final OwnWrites ownWrites;
+    private final OwnQuestions ownQuestions;
 
     // Confined to the ticker.
     private boolean leads;
@@ -52,6 +52,7 @@ public final class StoreMember implements Cluster {
         heaps = new HeapKeeper(
                 raft, machine, world.threads().heap(), hosted, world.clock().nanoTime());
         ownWrites = new OwnWrites(machine.gate());
+        ownQuestions = new OwnQuestions(raft, machine, world);
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         ticker.repeat(this::tick, TICK_NANOS);
@@ -77,6 +78,7 @@ public final class StoreMember implements Cluster {
         lead();
         questions.expire();
         machine.feed().sweep(nowNanos);
+        ownQuestions.tick(nowNanos);
         heaps.tick(nowNanos);
     }
 
@@ -113,27 +115,13 @@ public final class StoreMember implements Cluster {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed.
     public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
-        return raft.read(Consistency.LINEARIZABLE, unused -> machine.queryAsync(question, timeout), timeout)
-                .thenCompose(this::offTheWorker);
+        return ownQuestions.ask(question, timeout);
     }
 
     @Override
     public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
-        CompletableFuture<Reply> answer = machine.queryAsync(question, timeout);
-        CompletableFuture<Reply> reply = offTheWorker(answer);
-        // A poll that is canceled frees its place.
-        var unused = reply.whenComplete((done, failure) -> answer.cancel(false));
-        return reply;
-    }
-
-    /** The callers' steps must not run on the thread that answers everybody's questions. */
-    private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
-        return answer.isDone()
-                ? answer
-                : answer.whenCompleteAsync(
-                        (reply, failure) -> {}, world.threads().dependents());
+        return ownQuestions.poll(question, timeout);
     }
 
     @Override

@@ -12,7 +12,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Shape;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
@@ -88,7 +88,7 @@ class GrowthGateTest {
             gate.admit(request, machine.state());
             return false;
         } catch (CommandRefusedException refusal) {
-            assertThat(refusal).hasMessage(Cluster.STARTING);
+            assertThat(refusal).hasMessage(Refusal.STARTING.words());
             return true;
         }
     }
@@ -103,7 +103,7 @@ class GrowthGateTest {
                 write(Op.all(put(-1, 0))),
                 new Request.Grant(0, 1000))) {
             assertThatThrownBy(() -> run(growth))
-                    .hasMessageStartingWith(Cluster.FULL)
+                    .hasMessageStartingWith(Refusal.FULL.words())
                     .hasMessageContainingAll("node 2", "8388608 bytes", "-Xmx");
         }
         run(new Request.Renew(LEASE));
@@ -153,7 +153,7 @@ class GrowthGateTest {
         starting.setBudgets(List.of(SMALL), true);
         starting.admit(new Request.Renew(LEASE), State.empty());
         assertThatThrownBy(() -> starting.admit(write(put(0, 0)), State.empty()))
-                .hasMessage(Cluster.STARTING);
+                .hasMessage(Refusal.STARTING.words());
     }
 
     @Test
@@ -180,7 +180,7 @@ class GrowthGateTest {
     void aTransactionThatWouldEndAHeapByItselfIsRefused() {
         Request huge = write(nested(3, 0));
         assertThatThrownBy(() -> run(huge))
-                .hasMessageStartingWith(Cluster.FULL)
+                .hasMessageStartingWith(Refusal.FULL.words())
                 .hasMessageContainingAll("node 2", "split");
         gate.setBudgets(List.of(budget(1, 1024, false)), true);
         assertThat(isHeldBack(huge)).isFalse();
@@ -243,10 +243,10 @@ class GrowthGateTest {
                 .isGreaterThan(budget(1, 96, false).limitBytes());
         var pinned = machine.snapshot();
         run(write(Op.delete(Span.all())));
-        assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
+        assertThatThrownBy(this::fill).hasMessage(Refusal.STARTING.words());
         machine.feed().sweep(1_000_000_000L);
         machine.feed().sweep(2_000_000_000L);
-        assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
+        assertThatThrownBy(this::fill).hasMessage(Refusal.STARTING.words());
         assertThat(machine.state().liveBytes()).isLessThan(10 << 20);
         pinned.close();
         fill();
@@ -285,7 +285,7 @@ class GrowthGateTest {
 
         run(write(put(2, 15_000)));
         run(new Request.Renew(LEASE));
-        assertThat(machine.warnings()).singleElement().asString().startsWith(Cluster.FULL);
+        assertThat(machine.warnings()).singleElement().asString().startsWith(Refusal.FULL.words());
         assertThat(machine.capacity().growthRefused()).isTrue();
 
         apply(new Request.SetLimits(new StoreLimits(1L << 30, 100_000)));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Applying;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -129,7 +129,7 @@ class StoreMachineTest extends DrivenMachine {
     void nothingIsAnsweredWhileTheStateBelongsToAnotherCluster() {
         apply(new Request.Begin(CLUSTER + 1));
 
-        assertThatThrownBy(ask(new Request.Status())::join).hasRootCauseMessage(Cluster.STARTING);
+        assertThatThrownBy(ask(new Request.Status())::join).hasRootCauseMessage(Refusal.STARTING.words());
     }
 
     @Test

@@ -92,10 +92,14 @@ public abstract class Gateway<C, R> {
     /** Sends requests through a member in the client's own process. The member's state machine must support queries. */
     public static final class Embedded<C, R> extends Gateway<C, R> {
         private final Raft<C, R, StateMachine<C, R>> raft;
+        private final boolean asksLeader;
 
-        public Embedded(RaftGroup<C, R> cluster, int host, Duration timeout, SplittableRandom random) {
+        /** @param asksLeader whether a query goes to the leader's state machine instead of this member's */
+        public Embedded(
+                RaftGroup<C, R> cluster, int host, Duration timeout, boolean asksLeader, SplittableRandom random) {
             super(cluster.calls(), cluster.processes().process(host), timeout, random);
             this.raft = Objects.requireNonNull(cluster.member(host));
+            this.asksLeader = asksLeader;
         }
 
         @Override
@@ -105,6 +109,11 @@ public abstract class Gateway<C, R> {
 
         @Override
         public CompletableFuture<R> query(C query, Consistency consistency) {
+            if (asksLeader) {
+                return random.nextBoolean()
+                        ? make("Raft.query/2", timeout, () -> raft.query(query, timeout))
+                        : make("Raft.poll/2", timeout, () -> raft.poll(query, timeout));
+            }
             Function<StateMachine<C, R>, R> read = machine -> ((QueryableStateMachine<C, R>) machine).query(query);
             if (!usesDefaultTimeout()) {
                 return make("Raft.read/3", timeout, () -> raft.read(consistency, read, timeout));

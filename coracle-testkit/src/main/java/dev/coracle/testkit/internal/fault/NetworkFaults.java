@@ -69,6 +69,13 @@ public final class NetworkFaults {
                 network.replay(processes.address(host), Timing.ELECTION_NANOS);
                 yield true;
             }
+            case STALE_NAME -> {
+                String name = processes.address(host);
+                String other = processes.address(random.nextInt(processes.hosts()));
+                network.lead(name, other);
+                timer.repairLater(random, () -> network.lead(name, name));
+                yield !name.equals(other);
+            }
             default -> throw new IllegalArgumentException(fault + " is no fault of the network");
         };
     }

@@ -1,6 +1,7 @@
 package dev.coracle.testkit.internal.nemesis;
 
 import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Cluster;
 import dev.coracle.testkit.internal.cluster.StoreProcess;
 import dev.coracle.testkit.internal.cluster.StoreProcesses;
@@ -55,7 +56,8 @@ public final class HolderFaults {
                         Fault.SLOW_LINK,
                         Fault.RESET,
                         Fault.CLOCK,
-                        Fault.HANGING_MACHINE)
+                        Fault.HANGING_MACHINE,
+                        Fault.HANGING_DISK)
                 .filter(allowed::contains)
                 .toList();
     }
@@ -73,6 +75,10 @@ public final class HolderFaults {
         Fault fault = faults.get(random.nextInt(faults.size()));
         if (fault == Fault.HANGING_MACHINE) {
             hangLeadersMachine(random);
+            return;
+        }
+        if (fault == Fault.HANGING_DISK) {
+            stallFollower(random);
             return;
         }
         // A CLOSE fault may hit a member or a remote client. All other faults hit only remote clients here, because the
@@ -97,6 +103,16 @@ public final class HolderFaults {
             processes.note("host " + leader + ": applies nothing for longer than a TTL");
             done.merge(Fault.HANGING_MACHINE, 1, Integer::sum);
             processes.host(leader).hangMachine(random.nextLong(ttlNanos, ttlNanos * 3 / 2));
+        }
+    }
+
+    /** Blocks the disk of a follower for longer than a TTL, and often for so long that its process turns to the leader. */
+    private void stallFollower(SplittableRandom random) {
+        int host = random.nextInt(processes.hosts());
+        if (host != cluster.leader()) {
+            processes.note("host " + host + ": writes nothing for longer than a TTL");
+            done.merge(Fault.HANGING_DISK, 1, Integer::sum);
+            processes.host(host).hangDisk(ttlNanos + random.nextLong(20 * Timing.ELECTION_NANOS));
         }
     }
 

@@ -283,7 +283,7 @@ public final class Nemesis {
                 GroupFaults other = groups.get(faultRandom.nextInt(groups.size()));
                 yield focus.hangEverywhere(other, host, faultRandom);
             }
-            case BRIDGE, ONE_WAY, FLAP, RESET, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY ->
+            case BRIDGE, ONE_WAY, FLAP, RESET, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY, STALE_NAME ->
                 network.inject(fault, host, faultRandom);
             case RESETS -> {
                 // The usual clients send one request at a time, so only a crowd fills a bundle for a reset to cut.

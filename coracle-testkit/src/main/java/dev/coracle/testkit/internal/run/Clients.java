@@ -379,7 +379,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private Gateway<Numbered<C>, Numbered<R>> gateway(int host, boolean isRemote) {
         return isRemote
                 ? remote.open(host, settings.timeout, random)
-                : new Gateway.Embedded<>(cluster, host, settings.timeout, random);
+                : new Gateway.Embedded<>(cluster, host, settings.timeout, random.nextInt(5) == 0, random);
     }
 
     private Consistency consistency(Workload.Action<C, R, S> query) {

@@ -1,20 +1,18 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.Member;
-import dev.coracle.node.NodeView;
 import dev.coracle.store.Hold;
-import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
+import dev.coracle.testkit.internal.run.TrialUsers.User;
 import dev.coracle.testkit.internal.world.Processes;
-import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -32,24 +30,15 @@ final class FailoverTrial {
      */
     private static final Duration SLACK = Duration.ofSeconds(3);
 
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
     private static final List<Duration> TTLS =
             List.of(Duration.ofSeconds(10), Duration.ofMinutes(5), Duration.ofDays(1));
-
-    private record User(String name, SimProcess process, Store store) {}
-
-    private interface Work {
-        void run(Store store) throws InterruptedException;
-    }
 
     private final StoreCluster stores;
     private final Processes processes;
     private final Operator operator;
     private final SplittableRandom random;
     private final Duration ttl;
-
-    /** Descriptions of the client tasks that have started and not yet finished. */
-    private final List<String> pending = new ArrayList<>();
+    private final TrialUsers users;
 
     FailoverTrial(StoreCluster stores, Operator operator, SplittableRandom random) {
         this.stores = stores;
@@ -57,6 +46,7 @@ final class FailoverTrial {
         this.random = random;
         processes = stores.cluster().processes();
         ttl = TTLS.get(random.nextInt(TTLS.size()));
+        users = new TrialUsers(stores, operator, ttl, Invariant.LOCKS_FOLLOW_THE_LEADER);
     }
 
     /**
@@ -68,21 +58,14 @@ final class FailoverTrial {
         List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)
                 .filter(allowed::contains)
                 .toList();
-        NodeView view = operator.leader();
-        if (faults.isEmpty()
-                || view == null
-                || view.configuration().isJoint()
-                || view.configuration().voters().size() < 3) {
+        OptionalInt spare = TrialUsers.follower(stores, operator);
+        if (faults.isEmpty() || spare.isEmpty()) {
             return;
         }
         int leader = stores.cluster().leader();
-        int follower = view.configuration().voters().stream()
-                .map(stores.cluster()::hostOf)
-                .filter(host -> host != leader)
-                .findFirst()
-                .orElseThrow();
-        List<User> holders = List.of(onMember(follower), connected());
-        List<User> newcomers = List.of(onMember(follower), connected());
+        int follower = spare.getAsInt();
+        List<User> holders = List.of(users.onMember(follower), users.connected());
+        List<User> newcomers = List.of(users.onMember(follower), users.connected());
         List<User> all = Stream.concat(holders.stream(), newcomers.stream()).toList();
         CompletableFuture<Boolean> failed = new CompletableFuture<>();
         prepare(all, holders, failed);
@@ -90,15 +73,15 @@ final class FailoverTrial {
         takeAway(leader, faults.get(random.nextInt(faults.size())));
         processes.run(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)));
         failed.complete(true);
-        newcomers.forEach(user -> start(
+        newcomers.forEach(user -> users.start(
                 user,
                 "takes a free lock",
-                store -> store.lock("first " + user.name).acquire()));
-        all.forEach(
-                user -> start(user, "writes", store -> store.counter("failover").add(1)));
+                store -> store.lock("first " + user.name()).acquire()));
+        all.forEach(user ->
+                users.start(user, "writes", store -> store.counter("failover").add(1)));
 
-        await(Invariant.MAJORITY_SERVES, "writes", Timing.RECOVERY_LIMIT);
-        await(Invariant.LOCKS_FOLLOW_THE_LEADER, "", SLACK);
+        users.await(Invariant.MAJORITY_SERVES, "writes", Timing.RECOVERY_LIMIT);
+        users.await(Invariant.LOCKS_FOLLOW_THE_LEADER, "", SLACK);
     }
 
     /**
@@ -106,40 +89,24 @@ final class FailoverTrial {
      * leader. Then each of the two {@code holders} takes a lock of its own, and waits for the other holder's lock.
      */
     private void prepare(List<User> all, List<User> holders, CompletableFuture<Boolean> failed) {
-        all.forEach(user -> start(user, "prepares", store -> store.setLimits(StoreLimits.DEFAULTS)));
-        await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
+        all.forEach(user -> users.start(user, "prepares", store -> store.setLimits(StoreLimits.DEFAULTS)));
+        users.await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
         for (int i = 0; i < 2; i++) {
             User holder = holders.get(i);
             String name = "handed over " + i;
             List<Hold> held = new ArrayList<>();
-            start(holder, "prepares", store -> held.add(store.lock(name).acquire()));
-            await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
-            start(
+            users.start(holder, "prepares", store -> held.add(store.lock(name).acquire()));
+            users.await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
+            users.start(
                     holders.get(1 - i),
                     "waits for a lock",
                     store -> store.lock(name).acquire());
-            start(holder, "releases a lock", store -> {
-                holder.process.world().threads().await(failed);
+            users.start(holder, "releases a lock", store -> {
+                holder.process().world().threads().await(failed);
                 held.get(0).close();
             });
         }
         processes.run(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)));
-    }
-
-    private User onMember(int host) {
-        return new User("a member", processes.process(host), stores.openBeside(host, ttl, REQUEST_TIMEOUT));
-    }
-
-    private User connected() {
-        SimProcess process = processes.bootClient();
-        List<String> addresses =
-                operator.members().stream().map(Member::address).toList();
-        Store store = Store.builder()
-                .leaseTtl(ttl)
-                .requestTimeout(REQUEST_TIMEOUT)
-                .world(process.world())
-                .connect(client -> client.addresses(addresses));
-        return new User("a connected process", process, store);
     }
 
     private void takeAway(int leader, Fault fault) {
@@ -149,28 +116,5 @@ final class FailoverTrial {
             case ISOLATE -> processes.isolate(leader);
             default -> processes.kill(leader);
         }
-    }
-
-    private void start(User user, String what, Work work) {
-        String text = user.name + " " + what;
-        pending.add(text);
-        user.process.start(() -> {
-            try {
-                work.run(user.store);
-                pending.remove(text);
-            } catch (InterruptedException | RuntimeException e) {
-                processes.violated(Invariant.LOCKS_FOLLOW_THE_LEADER, text + ", and fails", e);
-            }
-        });
-    }
-
-    /**
-     * Runs the simulation until every client task whose description ends with the suffix {@code sort} has finished.
-     * Reports a violation of {@code invariant} if that takes longer than {@code limit}.
-     */
-    private void await(Invariant invariant, String sort, Duration limit) {
-        boolean ended = processes.runUntil(() -> pending.stream().noneMatch(text -> text.endsWith(sort)), limit);
-        RunSteps.require(
-                invariant, ended, "with a TTL of " + ttl + ", these have not ended within " + limit + ": " + pending);
     }
 }

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <li>Application threads ({@link Users}) call the store while faults are injected.
  * <li>The faults end. All lock keys left by dead processes or abandoned calls must then disappear.
  * <li>In some runs, the cluster is restored to an older state once or twice, while the threads keep calling it.
- * <li>A {@link FailoverTrial} disables the leader, and checks that locks soon work again.
+ * <li>A {@link FailoverTrial} disables the leader, or a {@link StallTrial} the disk of a follower. Locks must soon work again.
  * </ol>
  *
  * <p>If the seed is divisible by three, the run also tests members that have little memory ({@link SmallHeaps}).
@@ -187,7 +187,11 @@ public final class StoreRun implements SeedRun {
         if (smallHeaps != null) {
             smallHeaps.fillAndEmpty(operator);
         }
-        new FailoverTrial(stores, operator, random.split()).run(faults);
+        if (random.nextInt(3) == 0) {
+            new StallTrial(stores, operator, random.split()).run(faults);
+        } else {
+            new FailoverTrial(stores, operator, random.split()).run(faults);
+        }
         RunSteps.requireLinearizable(new MapModel(), users.mapHistory());
         users.counterHistories().forEach(history -> RunSteps.requireLinearizable(new Counter(), history));
         Map<Fault, Integer> done = new EnumMap<>(holderFaults.done());

@@ -113,12 +113,14 @@ final class RemoteCalls {
         private final String clusterKind;
         private final long from;
         private final Map<String, BundleConnection> connections = new HashMap<>();
+        private final Names names;
 
         ProcessCaller(SimProcess process, long ownCluster, String clusterKind, long from) {
             this.process = process;
             this.ownCluster = ownCluster;
             this.clusterKind = clusterKind;
             this.from = from;
+            names = new Names(wires, process, connections::remove);
         }
 
         @Override
@@ -146,11 +148,12 @@ final class RemoteCalls {
         }
 
         /** Opens a connection to a port that has just answered, unless there is one. */
-        void connect(String address, Port port) {
-            BundleConnection existing = connections.get(address);
+        void connect(String name, String address, Port port) {
+            names.onAnswer(name, address, port);
+            BundleConnection existing = connections.get(name);
             if ((existing == null || !existing.isOpen()) && port.equals(wires.listening(address))) {
                 BundleConnection connection = new BundleConnection(events, wires, process, address, port);
-                connections.put(address, connection);
+                connections.put(name, connection);
                 Open entry = new Open(process, address, connection::breakAfter);
                 open.add(entry);
                 connection.whenBroken(() -> open.remove(entry));
@@ -165,15 +168,17 @@ final class RemoteCalls {
     private final class SingleCall {
         private final ProcessCaller caller;
         private final SimProcess process;
+        private final String name;
         private final String address;
         private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
         private boolean mayHaveArrived = true;
         private boolean answered;
 
-        SingleCall(ProcessCaller caller, String address) {
+        SingleCall(ProcessCaller caller, String name) {
             this.caller = caller;
             this.process = caller.process;
-            this.address = address;
+            this.name = name;
+            address = caller.names.dial(name);
         }
 
         CompletableFuture<byte[]> send(CallRequest request, Duration timeout) {
@@ -220,7 +225,7 @@ final class RemoteCalls {
                 @Override
                 public void answer(byte[] response) {
                     respond(port, () -> {
-                        caller.connect(address, port);
+                        caller.connect(name, address, port);
                         answer.complete(response);
                     });
                 }

@@ -85,6 +85,9 @@ public final class SimulatedNetwork {
     /** The links that have carried at least one frame of messages, in the order in which they were first used. */
     private final List<Link> used = new ArrayList<>();
 
+    /** The names that lead to another address than their own. */
+    private final Map<String, String> staleNames = new HashMap<>();
+
     private final RemoteCalls calls;
     private Observer observer = new Observer() {};
     private Conditions conditions = new Conditions();
@@ -119,6 +122,7 @@ public final class SimulatedNetwork {
     /** Ends the network-wide faults by restoring the default {@link Conditions}. Cut or slowed links stay that way. */
     public void resetConditions() {
         rootSilenced = false;
+        staleNames.clear();
         conditions = new Conditions();
     }
 
@@ -137,6 +141,11 @@ public final class SimulatedNetwork {
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
         return endpoint != null && endpoint.wasCalledByPeer();
+    }
+
+    /** Makes new calls to {@code name} reach {@code address}. Messages are not affected, since their streams check the receiver. */
+    public void lead(String name, String address) {
+        staleNames.put(name, address);
     }
 
     /** Adds a random delay of up to {@code nanos} to one direction of a link. A value of 0 removes the delay. */
@@ -362,6 +371,11 @@ public final class SimulatedNetwork {
 
     /** The network as remote calls see it. */
     private final class CallWires implements Wires {
+        @Override
+        public String resolve(String name) {
+            return staleNames.getOrDefault(name, name);
+        }
+
         @Override
         public @Nullable Port listening(String address) {
             Endpoint endpoint = SimulatedNetwork.this.listening(address);

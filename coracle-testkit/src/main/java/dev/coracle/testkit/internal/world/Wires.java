@@ -15,6 +15,9 @@ interface Wires {
     record Port(
             SimProcess process, World.Binding binding, boolean isHost, LongFunction<@Nullable CallHandler> handlers) {}
 
+    /** The address to which a name leads now. That is the name itself, unless it is stale. */
+    String resolve(String name);
+
     /** The open port at an address, or null. */
     @Nullable
     Port listening(String address);

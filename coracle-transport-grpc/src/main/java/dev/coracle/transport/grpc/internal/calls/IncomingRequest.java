@@ -171,7 +171,11 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     @Override
     public void doneOrRetry(Payload response, Duration timeout) {
         PendingReplies account = accountFor(response);
-        if (account == null) {
+        if (response.size() > maxResponseBytes) {
+            // Nothing was changed, and the same request would get the same reply.
+            refused(Status.ABORTED.withDescription(tooLarge(response) + "; ask for less"));
+            return;
+        } else if (account == null) {
             sendUncounted(response);
             return;
         }
@@ -197,10 +201,13 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         return counted && caller != null ? caller.replies() : null;
     }
 
+    private String tooLarge(Payload response) {
+        return "the reply of " + response.size() + " bytes is more than the limit of " + maxResponseBytes;
+    }
+
     private void sendUncounted(Payload response) {
         if (response.size() > maxResponseBytes) {
-            failed(Status.UNKNOWN.withDescription(
-                    "the reply of " + response.size() + " bytes is more than the limit of " + maxResponseBytes));
+            failed(Status.UNKNOWN.withDescription(tooLarge(response)));
         } else {
             end(Status.OK, response, false, CallPart.NO_RELEASE);
         }

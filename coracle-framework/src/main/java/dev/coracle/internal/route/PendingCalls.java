@@ -1,4 +1,4 @@
-package dev.coracle.internal.client;
+package dev.coracle.internal.route;
 
 import dev.coracle.internal.request.RemoteReply;
 import java.util.Objects;

@@ -1,4 +1,4 @@
-package dev.coracle.internal.hosted;
+package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
 import dev.coracle.raft.RawNode;
@@ -6,13 +6,23 @@ import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.CallHandler;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** Calls a replica of this host without the network. It ignores addresses, and leaves timeouts to the sender. */
-record LocalCaller(CallHandler replica) implements Caller {
+/**
+ * Calls a member in this process without the network. It ignores addresses, and leaves timeouts to the sender.
+ *
+ * @param member gives null while it does not run
+ */
+public record LocalCaller(Supplier<@Nullable CallHandler> member) implements Caller {
     @Override
     public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+        CallHandler handler = member.get();
+        if (handler == null) {
+            return CompletableFuture.failedFuture(CallException.otherCluster("the replica on this host does not run"));
+        }
         CompletableFuture<byte[]> outcome = new CompletableFuture<>();
-        replica.handle(RawNode.NONE, kind, request, new CallHandler.Responder() {
+        handler.handle(RawNode.NONE, kind, request, new CallHandler.Responder() {
             @Override
             public void answer(byte[] response) {
                 outcome.complete(response);

@@ -1,4 +1,4 @@
-package dev.coracle.internal.client;
+package dev.coracle.internal.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

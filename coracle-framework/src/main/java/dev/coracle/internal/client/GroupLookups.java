@@ -1,0 +1,187 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.route.Peer;
+import dev.coracle.internal.route.Peers;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Finds the groups on a client's hosts. One lookup is under way at a time, for all groups that wait: it searches
+ * for any host, and asks that. Thread-safe.
+ */
+final class GroupLookups {
+    /** The minimum time between two lookups, however many requests wait. */
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** After this time the next lookup begins, although the last one has not ended. A full heap may have lost its end. */
+    private static final long LOST_LOOKUP_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+
+    /** A group that wants to be located. */
+    interface Client {
+        String name();
+
+        /** Called by the worker before a lookup begins. */
+        Lookup beginLookup();
+    }
+
+    /** Takes the outcome of one lookup for one group, on the worker. */
+    interface Lookup {
+        /** The cluster of hosts with the id {@code rootId} has the group. */
+        void found(long rootId, GroupLocations.Location location);
+
+        /** The group did not exist when the lookup began. */
+        void absent();
+
+        /** Only a failure of the kind {@code NO_LEADER} is worth another lookup. */
+        void failed(Failure failure);
+    }
+
+    private final ClusterBinding cluster;
+    private final Peers peers;
+    private final Caller caller;
+    private final Clock clock;
+    private final World.Worker worker;
+
+    /** Guarded by itself, like {@link #started}. */
+    private final Set<Client> wanted = new LinkedHashSet<>();
+
+    private boolean started;
+
+    // Confined to the worker.
+
+    private long nextLookupNanos;
+
+    /** The addresses that could not answer a lookup in full, the latest last. */
+    private final List<String> suspects = new ArrayList<>();
+
+    GroupLookups(ClusterBinding cluster, Peers peers, Caller caller, World.Worker worker) {
+        this.cluster = cluster;
+        this.peers = peers;
+        this.caller = caller;
+        this.worker = worker;
+        clock = peers.sender.clock();
+        nextLookupNanos = clock.nanoTime();
+    }
+
+    /** Includes a group in the next lookup. */
+    void request(Client group) {
+        boolean first;
+        synchronized (wanted) {
+            if (!started) {
+                // In case a full heap loses a step.
+                worker.repeat(this::lookUpIfDue, Peer.TICK_NANOS);
+                started = true;
+            }
+            first = wanted.isEmpty();
+            wanted.add(group);
+        }
+        if (first) {
+            worker.execute(this::lookUpIfDue);
+        }
+    }
+
+    private void lookUpIfDue() {
+        List<Client> groups = clock.nanoTime() - nextLookupNanos < 0 ? List.of() : takeWanted();
+        if (groups.isEmpty()) {
+            return;
+        }
+        nextLookupNanos = clock.nanoTime() + LOST_LOOKUP_NANOS;
+        List<String> names = groups.stream().map(Client::name).toList();
+        List<Lookup> lookups = groups.stream().map(Client::beginLookup).toList();
+        var unused = ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, suspects())
+                .result()
+                .thenCompose(host -> ask(host, names, lookups))
+                .whenCompleteAsync(
+                        (done, error) -> {
+                            nextLookupNanos = clock.nanoTime() + INTERVAL_NANOS;
+                            worker.schedule(this::lookUpIfDue, INTERVAL_NANOS);
+                            if (error != null) {
+                                Failure failure = failureOf(Calls.cause(error));
+                                lookups.forEach(lookup -> lookup.failed(failure));
+                            }
+                        },
+                        worker::execute);
+    }
+
+    private List<Client> takeWanted() {
+        synchronized (wanted) {
+            List<Client> groups =
+                    wanted.stream().limit(GroupLocations.MAX_NAMES).toList();
+            groups.forEach(wanted::remove);
+            return groups;
+        }
+    }
+
+    private List<String> suspects() {
+        suspects.retainAll(cluster.addresses());
+        return Stream.concat(suspects.stream(), peers.down().stream()).toList();
+    }
+
+    private CompletableFuture<Void> ask(MembersReply host, List<String> names, List<Lookup> lookups) {
+        String address = host.address();
+        if (host.clusterId() != cluster.id()) {
+            return CompletableFuture.failedFuture(new IOException(address + ": no leader is known there"));
+        }
+        suspects.remove(address);
+        suspects.add(address);
+        byte[] request = GroupLocations.request(names);
+        return Calls.send(caller, host.clusterId(), address, CallKind.LOCATE, request, CALL_TIMEOUT)
+                .thenApply(Calls.decoding(address, GroupLocations::decode))
+                .thenAcceptAsync(reply -> onReply(host, reply, names, lookups), worker::execute);
+    }
+
+    private void onReply(MembersReply host, GroupLocations reply, List<String> names, List<Lookup> lookups) {
+        Map<String, GroupLocations.Location> found = new HashMap<>();
+        reply.found().forEach(location -> found.put(location.row().name(), location));
+        boolean knowsAll = true;
+        for (int i = 0; i < names.size(); i++) {
+            GroupLocations.Location location = found.get(names.get(i));
+            Lookup lookup = lookups.get(i);
+            if (location != null) {
+                knowsAll &= location.leaderHost() != 0;
+                lookup.found(host.clusterId(), location);
+            } else if (reply.complete()) {
+                lookup.absent();
+            } else {
+                knowsAll = false;
+                lookup.failed(Replies.failure(
+                        Failure.Kind.NO_LEADER,
+                        host.address() + " does not know it, and cannot reach a majority of the hosts to make sure"));
+            }
+        }
+        if (knowsAll) {
+            suspects.remove(host.address());
+        }
+    }
+
+    private static Failure failureOf(Throwable error) {
+        String text = Calls.text(error);
+        if (error instanceof ClientSearch.NoReplyException search) {
+            return Replies.failure(search.kind(), text);
+        }
+        // A release without kinds accepts every client.
+        return Calls.isUnknownKind(CallKind.LOCATE, text)
+                ? Replies.refused("a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")
+                : Replies.failure(Failure.Kind.NO_LEADER, text);
+    }
+}

@@ -1,0 +1,47 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+
+/** Hands the reply of another process to its attempt, on a thread that may run the application's codec. */
+@FunctionalInterface
+public interface ResultDecoder {
+    /** For a thread that serves no other group. */
+    ResultDecoder AT_ONCE = Attempt::onReply;
+
+    void decode(Attempt<?> attempt, byte[] reply, long leader);
+
+    /** Passes results through a group's queue, so that a codec that blocks delays no other group. */
+    static ResultDecoder in(ApplicationQueue queue, Clock clock) {
+        return (attempt, reply, leader) -> {
+            if (!TaskCodec.isSuccess(reply)) {
+                attempt.onReply(reply, leader);
+                return;
+            }
+            queue.add(new ApplicationQueue.Task() {
+                @Override
+                public void run() {
+                    if (isOverdue()) {
+                        abandon();
+                    } else {
+                        attempt.onReply(reply, leader);
+                    }
+                }
+
+                @Override
+                public boolean isOverdue() {
+                    return clock.nanoTime() - attempt.deadlineNanos() >= 0;
+                }
+
+                @Override
+                public void abandon() {
+                    String text = "the codec did not decode the result in time";
+                    attempt.giveUp(new Failure(
+                            Failure.Kind.TIMED_OUT,
+                            leader,
+                            isOverdue() ? text : text + ": " + ApplicationQueue.BLOCKED));
+                }
+            });
+        };
+    }
+}

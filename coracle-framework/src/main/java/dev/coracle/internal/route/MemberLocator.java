@@ -1,0 +1,71 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a member's own queries to the leader that its node follows. Thread-safe. */
+public final class MemberLocator implements Locator {
+    private final NodeSlot node;
+    private final GroupContacts contacts;
+    private final Peers peers;
+    private final Target own;
+
+    /** @param own calls this member */
+    public MemberLocator(NodeSlot node, GroupContacts contacts, Peers peers, Caller own) {
+        this.node = node;
+        this.contacts = contacts;
+        this.peers = peers;
+        this.own = new Target(peers.sender, peers.local(), own, 0);
+    }
+
+    @Override
+    public @Nullable Destination locate(Attempt<?> attempt, long nowNanos) {
+        long leader = node.leader();
+        if (leader == node.id()) {
+            return new ToLeader(node, own, leader);
+        }
+        String address = leader == RawNode.NONE ? null : contacts.addressOf(leader);
+        Peer peer = address == null ? null : peers.of(leader, 0, address);
+        if (peer != null && peer.isUp(nowNanos)) {
+            return new ToLeader(node, peer.root(), leader);
+        }
+        attempt.failed(new Failure(
+                Failure.Kind.NO_LEADER, leader, Ids.nameOf(node.id()) + " knows no leader that it can reach"));
+        return null;
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return node.leader() == expected;
+    }
+
+    private record ToLeader(NodeSlot node, Target target, long leader) implements Destination {
+        @Override
+        public boolean relays() {
+            return false;
+        }
+
+        @Override
+        public boolean isCurrent() {
+            return node.leader() == leader && !target.peer.isDown();
+        }
+
+        @Override
+        public boolean isReplaced() {
+            long known = node.leader();
+            return known != RawNode.NONE && known != leader;
+        }
+
+        @Override
+        public boolean leads(MemberList reply) {
+            return reply.leader() == leader;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.ParkedAttempts;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Failure;
+import dev.coracle.node.transport.ByteBudget;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a group's tries to where its {@link Locator} says. It has no thread, timer or connection of its own. Thread-safe. */
+public final class RemoteRoute extends Route {
+    /** A group's part of a client's budget of calls, which counts in bytes. */
+    public record Limit(ByteBudget.Share calls, String group) {
+        public static final int CALL_UNITS = 1024;
+        public static final Limit NONE = new Limit(ByteBudget.Share.UNLIMITED, "");
+    }
+
+    final Sender sender;
+    final ResultDecoder results;
+    final Limit limit;
+
+    /** The first leader that has left a query without a reply. */
+    final Map<Attempt<?>, Long> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** The id of the cluster that may have applied an attempt. No other cluster knows its outcome. */
+    final Map<Attempt<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private final Locator locator;
+
+    /** @param parked the locator wakes these when it has news */
+    public RemoteRoute(Sender sender, Locator locator, ParkedAttempts parked, ResultDecoder results, Limit limit) {
+        super(parked);
+        this.sender = sender;
+        this.locator = locator;
+        this.results = results;
+        this.limit = limit;
+    }
+
+    @Override
+    public long nanoTime() {
+        return sender.clock().nanoTime();
+    }
+
+    @Override
+    public long firstTryNanos() {
+        return sender.firstTryNanos();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        sender.timer().schedule(task, delayNanos);
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return sender.hasStopped().getAsBoolean();
+    }
+
+    @Override
+    public Failure notRunning() {
+        return sender.notRunning().get();
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return locator.knowsLeader(expected);
+    }
+
+    @Override
+    public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
+        long nowNanos = attempt.tryDeadlineNanos() - leftNanos;
+        Destination destination = locator.locate(attempt, nowNanos);
+        if (destination == null) {
+            return;
+        }
+        long clusterId = destination.target().peer.clusterId;
+        if (ClusterIds.isRestored(clusterId) && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
+            // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
+            attempt.failed(
+                    Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
+        } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {
+            new Try(this, attempt, destination, nowNanos, leftNanos).send();
+        } else {
+            attempt.failed(Replies.failure(
+                    Failure.Kind.OVERLOADED,
+                    "group \"" + limit.group + "\": " + limit.calls.limit() / Limit.CALL_UNITS
+                            + " requests are pending, which is its part of the client's"));
+        }
+    }
+
+    /** Fails the requests that are not on the network, after a client was closed. */
+    public void close() {
+        parked().stopAll(notRunning());
+        overruns().check();
+    }
+}

@@ -1,0 +1,262 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.TaskCalls;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.route.RetryRule.Contact;
+import dev.coracle.internal.route.RetryRule.Request;
+import dev.coracle.internal.route.RetryRule.Verdict;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call with an attempt's request. It gets all the time that the request has left, and ends earlier only as {@link RetryRule}
+ * says: a leader at which a shorter call ran out would report an overload, which is final.
+ */
+final class Try extends PendingCalls.Call {
+    /** A member that has named a query as slow this shortly before an equal one was sent may still run it. */
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final RemoteRoute route;
+    private final Attempt<?> attempt;
+    private final Destination destination;
+    private final Target target;
+    private final long sentNanos;
+
+    /** How long the peer may be silent. */
+    private final long tryNanos;
+
+    /** Null until the request is handed to the network. */
+    private volatile @Nullable CompletableFuture<byte[]> sent;
+
+    /** Set before {@link #sent} is read, and read after that is set, so that one side cancels the request. */
+    private volatile boolean abandoned;
+
+    Try(RemoteRoute route, Attempt<?> attempt, Destination destination, long sentNanos, long tryNanos) {
+        super(route.sender.codecs());
+        this.route = route;
+        this.attempt = attempt;
+        this.destination = destination;
+        this.sentNanos = sentNanos;
+        this.tryNanos = tryNanos;
+        target = destination.target();
+    }
+
+    long number() {
+        return attempt.number();
+    }
+
+    void send() {
+        Peer peer = target.peer;
+        peer.pending.add(this);
+        var unused = peer.isUp(sentNanos);
+        if (route.hasStopped()) {
+            if (maybeEnd()) {
+                attempt.failed(route.notRunning());
+            }
+            return;
+        }
+        LeaderTask<?> task = attempt.task();
+        long leftNanos = attempt.deadlineNanos() - sentNanos;
+        // Without relaying, a member of any version says at once that it no longer leads.
+        boolean relays = destination.relays();
+        CompletableFuture<byte[]> call = target.equals(peer.root())
+                ? TaskCalls.send(target.caller, target.clusterId, peer.address, task, relays, leftNanos)
+                : TaskCalls.sendToHost(target.caller, target.clusterId, peer.address, task, relays, leftNanos);
+        sent = call;
+        if (abandoned) {
+            call.cancel(false);
+        }
+        expect(call);
+    }
+
+    /** Returns true to only one caller, who reports the outcome. */
+    private boolean maybeEnd() {
+        boolean first = target.peer.pending.remove(this);
+        if (first) {
+            route.limit.calls().release(RemoteRoute.Limit.CALL_UNITS);
+        }
+        return first;
+    }
+
+    // ---- the call ends
+
+    @Override
+    protected void onReply(byte[] bytes) {
+        target.peer.onReply();
+        if (!maybeEnd()) {
+            return;
+        }
+        if (isSlow()) {
+            target.report = null;
+        }
+        TaskCodec.Relayed wrapper = TaskCodec.Relayed.decode(bytes);
+        byte[] reply = wrapper == null ? bytes : wrapper.reply();
+        Failure failure = TaskCodec.failureIn(reply);
+        if (failure == null) {
+            destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
+        } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
+            // The relay has lost its own call to the leader.
+            onFailure(failure);
+            return;
+        } else {
+            learnFrom(failure);
+        }
+        route.results.decode(attempt, reply, destination.leader());
+    }
+
+    @Override
+    protected void onError(Throwable error) {
+        if (maybeEnd()) {
+            target.peer.onFailedCall(error);
+            onFailure(destination.failureOf(error));
+        }
+    }
+
+    private void onFailure(Failure failure) {
+        learnFrom(failure);
+        if (failure.kind() == Failure.Kind.UNKNOWN) {
+            Request request = request();
+            follow(decide(request, Contact.BROKEN), request, Contact.BROKEN, failure);
+        } else {
+            attempt.failed(failure);
+        }
+    }
+
+    private void learnFrom(Failure failure) {
+        LeaderTask<?> task = attempt.task();
+        if (failure.certainty() == Failure.Certainty.UNKNOWN && task.isIdempotent() && !task.isReadOnly()) {
+            route.unknownIn.put(attempt, target.peer.clusterId);
+        }
+        switch (failure.kind()) {
+            case NOT_LEADER, NO_LEADER, STOPPED -> destination.onRefusal(failure);
+            default -> {}
+        }
+    }
+
+    // ---- the call has no reply
+
+    /** The silence of a poll says nothing while its leader is well. */
+    boolean isOverdue(long nowNanos) {
+        return isExpired(nowNanos)
+                || (nowNanos - sentNanos >= Peer.TICK_NANOS && !(attempt.task().mayWait() && destination.isCurrent()));
+    }
+
+    /** The network enforces the deadlines of its calls, and knows whether they have left. */
+    private boolean isExpired(long nowNanos) {
+        return target.peer.isLocal() && nowNanos - attempt.deadlineNanos() >= 0;
+    }
+
+    /** Called by the timer in each tick in which the try is overdue. */
+    void check(long nowNanos) {
+        if (isExpired(nowNanos)) {
+            abandon(Failure.Kind.TIMED_OUT, "the state machine did not answer in time", attempt::failed);
+            return;
+        }
+        if (attempt.task() instanceof QueryTask<?> && !destination.relays()) {
+            target.ask();
+        }
+        if (nowNanos - sentNanos < Peer.PING_TICKS * Peer.TICK_NANOS) {
+            return;
+        }
+        destination.onOverdue();
+        Request request = request();
+        Contact contact = contact();
+        Verdict verdict = decide(request, contact);
+        if (verdict != Verdict.WAIT) {
+            abandon(
+                    Failure.Kind.TIMED_OUT,
+                    where() + ": no answer in time",
+                    failure -> follow(verdict, request, contact, failure));
+        }
+    }
+
+    private Request request() {
+        if (attempt.task() instanceof QueryTask<?>) {
+            return isSlow() ? Request.SLOW_QUERY : Request.QUERY;
+        }
+        return attempt.task().isIdempotent() ? Request.IDEMPOTENT : Request.ONCE;
+    }
+
+    /** A query that ends its process at once is never named as slow. */
+    private boolean isSlow() {
+        Target.Report report = target.report;
+        return report != null
+                && report.list().slowQuery() != 0
+                && sentNanos - report.askedNanos() < RECENT_NANOS
+                && attempt.task() instanceof QueryTask<?> query
+                && query.isSlowAt(report.list());
+    }
+
+    private Contact contact() {
+        long silentNanos = target.peer.silentNanos();
+        Target.Report report = target.report;
+        if (silentNanos > 0) {
+            return silentNanos >= tryNanos ? Contact.LONG_SILENT : Contact.SILENT;
+        } else if (destination.relays()) {
+            return Contact.RELAYS;
+        } else if (report == null || report.askedNanos() - sentNanos <= 0) {
+            return Contact.LEADS;
+        } else if (destination.leads(report.list())) {
+            return report.list().reportsQueries() ? Contact.LEADS : Contact.DEPOSED;
+        }
+        if (destination.isCurrent()) {
+            destination.onRefusal(
+                    new Failure(Failure.Kind.NOT_LEADER, report.list().leader(), where() + ": it no longer leads"));
+        }
+        return Contact.DEPOSED;
+    }
+
+    private Verdict decide(Request request, Contact contact) {
+        long leader = destination.leader();
+        boolean mayBeLost = route.sender.repeatsLostQueries() && route.lostAt.getOrDefault(attempt, leader) == leader;
+        return RetryRule.decide(request, contact, destination.isReplaced(), mayBeLost);
+    }
+
+    private void follow(Verdict verdict, Request request, Contact contact, Failure failure) {
+        if (verdict == Verdict.REPEAT) {
+            if (request == Request.QUERY && contact != Contact.DEPOSED) {
+                route.lostAt.put(attempt, destination.leader());
+            }
+            attempt.failed(failure);
+        } else if (request == Request.SLOW_QUERY) {
+            attempt.giveUp(QueryTask.notRepeated("was keeping " + where() + " busy when that member failed"));
+        } else if (request == Request.QUERY) {
+            String reason = route.sender.repeatsLostQueries()
+                    ? "two leaders have failed while they had the query, which may be the cause"
+                    : "the leader has failed while it had the query, and repeatLostQueries is off";
+            attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
+        } else {
+            attempt.giveUp(failure);
+        }
+    }
+
+    private String where() {
+        return target.peer.isLocal() ? "this process" : target.peer.address;
+    }
+
+    /** Called when the sender has stopped. */
+    void close() {
+        abandon(Failure.Kind.UNKNOWN, route.notRunning().text() + " before the reply arrived", attempt::failed);
+    }
+
+    private void abandon(Failure.Kind kind, String text, Consumer<Failure> report) {
+        if (!maybeEnd()) {
+            return;
+        }
+        abandoned = true;
+        CompletableFuture<byte[]> call = sent;
+        if (call != null) {
+            call.cancel(false);
+        }
+        Failure failure = new Failure(kind, destination.leader(), text);
+        learnFrom(failure);
+        report.accept(failure);
+    }
+}

@@ -1,0 +1,163 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.Consistency;
+import dev.coracle.Raft;
+import dev.coracle.World;
+import dev.coracle.store.internal.client.Logging;
+import dev.coracle.store.internal.client.Refusal;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the questions of the process that runs a member: its own state while that keeps up, and otherwise the leader's. A member
+ * whose disk hangs or is full still forwards renewals, so its process would block a lock without ever seeing its turn. Thread-safe.
+ */
+final class OwnQuestions {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** The member is behind if a linearizable read takes longer. */
+    private static final Duration PATIENCE = Duration.ofSeconds(1);
+
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A read that tells whether the member keeps up, and the term in which it began. */
+    private record Probe(CompletableFuture<?> read, long term, long sentNanos) {}
+
+    private final Raft<Request, Reply, ?> raft;
+    private final StoreMachine machine;
+    private final World world;
+
+    /** The answers that wait for the own state. Invariant: empty while {@link #behind}. Guarded by itself. */
+    private final Set<CompletableFuture<Reply>> polls = new LinkedHashSet<>();
+
+    /** Written by the ticker, under {@link #polls}. */
+    private volatile boolean behind;
+
+    /** Whether a read has run out of patience since the last probe began. */
+    private volatile boolean doubted;
+
+    /** Confined to the ticker. */
+    private @Nullable Probe probe;
+
+    OwnQuestions(Raft<Request, Reply, ?> raft, StoreMachine machine, World world) {
+        this.raft = raft;
+        this.machine = machine;
+        this.world = world;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed.
+    CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+        if (behind) {
+            return raft.query(question, timeout);
+        }
+        long sentNanos = world.clock().nanoTime();
+        long patienceNanos = Math.max(1, Math.min(PATIENCE.toNanos(), timeout.toNanos() / 2));
+        return raft.read(
+                        Consistency.LINEARIZABLE,
+                        unused -> machine.queryAsync(question, timeout),
+                        Duration.ofNanos(patienceNanos))
+                .handle((answer, failure) -> {
+                    if (failure == null) {
+                        return offTheWorker(answer);
+                    }
+                    long passedNanos = world.clock().nanoTime() - sentNanos;
+                    if (passedNanos < patienceNanos / 2 || passedNanos >= timeout.toNanos()) {
+                        return CompletableFuture.<Reply>failedFuture(failure);
+                    }
+                    doubted = true;
+                    return raft.query(question, timeout.minusNanos(passedNanos));
+                })
+                .thenCompose(Function.identity());
+    }
+
+    CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+        if (!behind) {
+            CompletableFuture<Reply> answer = machine.queryAsync(question, timeout);
+            if (answer.isDone() || maybeAdd(answer)) {
+                CompletableFuture<Reply> reply = offTheWorker(answer);
+                var unused = reply.whenComplete((done, failure) -> forget(answer));
+                return reply;
+            }
+            answer.cancel(false);
+        }
+        return raft.poll(question, timeout);
+    }
+
+    private boolean maybeAdd(CompletableFuture<Reply> answer) {
+        synchronized (polls) {
+            return !behind && polls.add(answer);
+        }
+    }
+
+    private void forget(CompletableFuture<Reply> answer) {
+        // A poll that is canceled frees its place.
+        answer.cancel(false);
+        synchronized (polls) {
+            polls.remove(answer);
+        }
+    }
+
+    /** The callers' steps must not run on the thread that answers everybody's questions. */
+    private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
+        return answer.isDone()
+                ? answer
+                : answer.whenCompleteAsync(
+                        (reply, failure) -> {}, world.threads().dependents());
+    }
+
+    /** Finds out whether the member keeps up, while that matters. */
+    void tick(long nowNanos) {
+        Probe last = probe;
+        if (last != null) {
+            // One that an error in the framework keeps from ending is forgotten.
+            long waitNanos = last.read.isDone() ? PROBE_INTERVAL_NANOS : 3 * PATIENCE.toNanos();
+            if (nowNanos - last.sentNanos < waitNanos) {
+                return;
+            }
+            // A read also fails during an election, and the leader itself has nobody to ask.
+            boolean failed = last.read.isCompletedExceptionally() && !raft.isLeader();
+            setBehind(failed
+                    && (behind || (raft.term() == last.term && raft.leader().isPresent())));
+            probe = null;
+        }
+        if ((behind || doubted || hasPolls()) && raft.leader().isPresent() && (behind || !raft.isLeader())) {
+            doubted = false;
+            probe = new Probe(raft.read(Consistency.LINEARIZABLE, unused -> true, PATIENCE), raft.term(), nowNanos);
+        }
+    }
+
+    private boolean hasPolls() {
+        synchronized (polls) {
+            return !polls.isEmpty();
+        }
+    }
+
+    private void setBehind(boolean now) {
+        if (now == behind) {
+            return;
+        }
+        List<CompletableFuture<Reply>> open;
+        synchronized (polls) {
+            open = List.copyOf(polls);
+            polls.clear();
+            behind = now;
+        }
+        // They are asked again, and then go to the leader.
+        open.forEach(answer -> answer.completeExceptionally(Refusal.STARTING.exception()));
+        if (now) {
+            LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");
+        } else {
+            LOG.info("this process's member keeps up again");
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package dev.coracle.store.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.RaftException;
+import java.util.Arrays;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+class RefusalTest {
+    @Test
+    void theWordsAreThoseThatReleasedVersionsSendAndExpect() {
+        assertThat(Arrays.stream(Refusal.values()).map(Refusal::words))
+                .containsExactly("the store is starting", "the store is full: ", "the query ");
+    }
+
+    @Test
+    void aRefusalIsRecognisedInsideTheFailureOfARequest() {
+        Throwable failure = new CompletionException(new RaftException(
+                RaftException.Kind.REFUSED, RaftException.Certainty.NOT_DONE, null, "", Refusal.FULL.exception("why")));
+
+        assertThat(Arrays.stream(Refusal.values()).filter(refusal -> refusal.matches(failure)))
+                .containsExactly(Refusal.FULL);
+    }
+}

@@ -1,0 +1,107 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.World;
+import dev.coracle.store.Hold;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.StoreCluster;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.run.TrialUsers.User;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Makes the disk of a follower hang or fill for good, and checks that the process of that member still gets its turn and its
+ * events, and learns that it was freed ({@link Invariant#STALLED_MEMBER_BLOCKS_NOBODY}). Its renewals succeed all the while.
+ */
+final class StallTrial {
+    private static final Duration TTL = Duration.ofSeconds(2);
+
+    /** Enough to notice that the member is behind, and for a check of the holds. */
+    private static final Duration LIMIT = TTL.multipliedBy(2);
+
+    private final StoreCluster stores;
+    private final Processes processes;
+    private final Operator operator;
+    private final SplittableRandom random;
+    private final TrialUsers users;
+
+    StallTrial(StoreCluster stores, Operator operator, SplittableRandom random) {
+        this.stores = stores;
+        this.operator = operator;
+        this.random = random;
+        processes = stores.cluster().processes();
+        users = new TrialUsers(stores, operator, TTL, Invariant.STALLED_MEMBER_BLOCKS_NOBODY);
+    }
+
+    /** Does nothing unless a follower can be spared, and {@code allowed} has a fault that stalls a disk. */
+    void run(Set<Fault> allowed) {
+        List<Fault> faults = Stream.of(Fault.HANGING_DISK, Fault.FULL_DISK)
+                .filter(allowed::contains)
+                .toList();
+        OptionalInt follower = TrialUsers.follower(stores, operator);
+        if (faults.isEmpty() || follower.isEmpty()) {
+            return;
+        }
+        User stalled = users.onMember(follower.getAsInt());
+        User healthy = users.connected();
+        List<Hold> held = new ArrayList<>();
+        users.start(healthy, "prepares", store -> {
+            store.setLimits(StoreLimits.DEFAULTS);
+            held.add(store.lock("handed over").acquire());
+        });
+        users.await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
+        users.start(stalled, "prepares", store -> held.add(store.lock("freed").acquire()));
+        users.await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
+        waitAt(stalled, held.get(1));
+        processes.run(Duration.ofNanos(random.nextLong(TTL.toNanos() / 2)));
+
+        stall(processes.host(follower.getAsInt()), faults.get(random.nextInt(faults.size())));
+        World.Threads threads = healthy.process().world().threads();
+        users.start(healthy, "writes", store -> {
+            // More than the rest of a segment, which a full disk may still hold.
+            threads.await(store.keys().put(Op.put("filler", "x".repeat(40_000))));
+            threads.await(store.locks().free("freed", held.get(1).token()));
+            threads.await(store.keys().put(Op.put("watched", "")));
+            held.get(0).close();
+        });
+        users.await(Invariant.MAJORITY_SERVES, "writes", Timing.RECOVERY_LIMIT);
+        users.await(Invariant.STALLED_MEMBER_BLOCKS_NOBODY, "", LIMIT);
+    }
+
+    private void waitAt(User stalled, Hold freed) {
+        World.Threads threads = stalled.process().world().threads();
+        users.start(
+                stalled,
+                "waits for its turn",
+                store -> store.lock("handed over").acquire());
+        users.start(stalled, "waits for its loss", store -> threads.await(freed.lost()));
+        users.start(stalled, "waits for an event", store -> {
+            CompletableFuture<Boolean> heard = new CompletableFuture<>();
+            var unused = store.keys().watch(Span.of("watched"), freed.token(), events -> heard.complete(true));
+            threads.await(heard);
+        });
+    }
+
+    private void stall(Host host, Fault fault) {
+        processes.note(host.address() + ": " + fault + " for good");
+        if (fault == Fault.HANGING_DISK) {
+            host.hangDisk(FaultTimer.UNTIL_REPAIRED.toNanos());
+        } else {
+            host.disk().setCapacity(host.disk().usedBytes());
+        }
+    }
+}

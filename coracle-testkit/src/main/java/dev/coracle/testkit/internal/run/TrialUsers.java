@@ -1,0 +1,96 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Member;
+import dev.coracle.node.NodeView;
+import dev.coracle.store.Store;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.StoreCluster;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+
+/** The processes that use the store in a trial, and their tasks. Their request timeout is so long that none passes by retrying. */
+final class TrialUsers {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+
+    record User(String name, SimProcess process, Store store) {}
+
+    interface Work {
+        void run(Store store) throws InterruptedException;
+    }
+
+    private final StoreCluster stores;
+    private final Processes processes;
+    private final Operator operator;
+    private final Duration ttl;
+    private final Invariant onFailure;
+
+    /** Descriptions of the tasks that have started and not yet finished. */
+    private final List<String> pending = new ArrayList<>();
+
+    /** @param onFailure is violated if a task throws */
+    TrialUsers(StoreCluster stores, Operator operator, Duration ttl, Invariant onFailure) {
+        this.stores = stores;
+        this.operator = operator;
+        this.ttl = ttl;
+        this.onFailure = onFailure;
+        processes = stores.cluster().processes();
+    }
+
+    /** The host of a voter that follows the leader; empty unless the cluster can do without any one voter. */
+    static OptionalInt follower(StoreCluster stores, Operator operator) {
+        NodeView view = operator.leader();
+        if (view == null
+                || view.configuration().isJoint()
+                || view.configuration().voters().size() < 3) {
+            return OptionalInt.empty();
+        }
+        return view.configuration().voters().stream()
+                .mapToInt(stores.cluster()::hostOf)
+                .filter(host -> host != stores.cluster().leader())
+                .findFirst();
+    }
+
+    User onMember(int host) {
+        return new User("a member", processes.process(host), stores.openBeside(host, ttl, REQUEST_TIMEOUT));
+    }
+
+    User connected() {
+        SimProcess process = processes.bootClient();
+        List<String> addresses =
+                operator.members().stream().map(Member::address).toList();
+        Store store = Store.builder()
+                .leaseTtl(ttl)
+                .requestTimeout(REQUEST_TIMEOUT)
+                .world(process.world())
+                .connect(client -> client.addresses(addresses));
+        return new User("a connected process", process, store);
+    }
+
+    void start(User user, String what, Work work) {
+        String text = user.name + " " + what;
+        pending.add(text);
+        user.process.start(() -> {
+            try {
+                work.run(user.store);
+                pending.remove(text);
+            } catch (InterruptedException | RuntimeException e) {
+                processes.violated(onFailure, text + ", and fails", e);
+            }
+        });
+    }
+
+    /**
+     * Runs the simulation until every client task whose description ends with the suffix {@code sort} has finished.
+     * Reports a violation of {@code invariant} if that takes longer than {@code limit}.
+     */
+    void await(Invariant invariant, String sort, Duration limit) {
+        boolean ended = processes.runUntil(() -> pending.stream().noneMatch(text -> text.endsWith(sort)), limit);
+        RunSteps.require(
+                invariant, ended, "with a TTL of " + ttl + ", these have not ended within " + limit + ": " + pending);
+    }
+}
