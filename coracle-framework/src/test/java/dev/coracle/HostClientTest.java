@@ -11,6 +11,7 @@ import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.TaskCalls;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
@@ -275,6 +276,21 @@ class HostClientTest {
         assertThat(admitted)
                 .allSatisfy(
                         command -> assertThat(failure(command).certainty()).isEqualTo(RaftException.Certainty.UNKNOWN));
+    }
+
+    @Test
+    @Tag("slow")
+    void aHostDoesNotDenyAGroupThatItHasDeclaredButThatIsNotRecordedYet() throws Exception {
+        var other = GroupType.of("other", name -> new Hosts.Sum(), Codec.int64(), Codec.int64());
+        hosts.start(1, hosts.alone(1).group("orders", SUM));
+        RaftHost later = hosts.start(
+                2, hosts.alone(2).join(hosts.address(1)).group("orders", SUM).group("new", other));
+        Caller caller = open(World.real().networks().caller(null));
+        byte[] request = GroupLocations.request(List.of("new"));
+
+        assertThat(GroupLocations.decode(caller.call(later.raftAddress(), CallKind.LOCATE, request, PATIENCE)
+                        .join()))
+                .isEqualTo(new GroupLocations(List.of(), false));
     }
 
     @Test

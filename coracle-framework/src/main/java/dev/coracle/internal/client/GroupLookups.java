@@ -164,9 +164,11 @@ final class GroupLookups {
                 lookup.absent();
             } else {
                 knowsAll = false;
-                lookup.failed(Replies.failure(
-                        Failure.Kind.NO_LEADER,
-                        host.address() + " does not know it, and cannot reach a majority of the hosts to make sure"));
+                lookup.failed(
+                        Replies.failure(
+                                Failure.Kind.NO_LEADER,
+                                host.address()
+                                        + " does not know it yet: it reaches no majority of the hosts, or they have not recorded the group"));
             }
         }
         if (knowsAll) {

@@ -120,8 +120,19 @@ final class HostCalls implements CallHandler {
         node.read(
                 clock.nanoTime() + CONFIRM_NANOS,
                 Replies.of(
-                        index -> responder.answer(new GroupLocations(find(names), true).encode()),
+                        index -> responder.answer(confirmed(names).encode()),
                         failure -> responder.answer(new GroupLocations(found, false).encode())));
+    }
+
+    private GroupLocations confirmed(List<String> names) {
+        // In this order, since a group may be recorded between the two steps.
+        boolean complete = names.stream().noneMatch(this::awaitsRecord);
+        return new GroupLocations(find(names), complete);
+    }
+
+    /** Whether this host has declared a group that the catalogue does not have yet. */
+    private boolean awaitsRecord(String name) {
+        return replicas.slot(name) != null && catalogue.get().group(name) == null;
     }
 
     private List<GroupLocations.Location> find(List<String> names) {

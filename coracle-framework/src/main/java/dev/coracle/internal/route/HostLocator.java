@@ -29,6 +29,11 @@ public abstract class HostLocator implements Locator {
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
+    /** For how long another replica's word that a host leads is a reason to have a query relayed there. */
+    private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private record Vouched(long host, long sinceNanos) {}
+
     protected final ParkedAttempts parked;
 
     /** Why the last try or lookup has found no leader. */
@@ -43,6 +48,9 @@ public abstract class HostLocator implements Locator {
 
     /** The last host that could not serve this group. Without a leader, requests go to the one after it. */
     private volatile long avoidedHost;
+
+    /** The leader that a replica has last named in a refusal. */
+    private volatile Vouched vouched = new Vouched(0, 0);
 
     /** The last sign of life for which parked attempts have waited. */
     private volatile @Nullable CompletableFuture<?> awaited;
@@ -114,8 +122,9 @@ public abstract class HostLocator implements Locator {
             }
             return null;
         }
-        // Only the replica that has a query knows whether it hangs there. A relay would hide that replica.
-        boolean direct = attempt.task() instanceof QueryTask<?> && (host == leader || leader == 0);
+        // Only the replica that has a query knows whether it hangs there, and a relay would hide that replica. So a
+        // query is relayed only to a leader that is certainly out of reach, and not merely gone.
+        boolean direct = attempt.task() instanceof QueryTask<?> && (host == leader || !isVouched(leader, nowNanos));
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }
 
@@ -127,6 +136,11 @@ public abstract class HostLocator implements Locator {
         }
         long leader = leader();
         return new ToHost(this, target, host, relays && leader != 0 ? leader : host, relays);
+    }
+
+    private boolean isVouched(long leader, long nowNanos) {
+        Vouched last = vouched;
+        return leader != 0 && last.host == leader && nowNanos - last.sinceNanos < VOUCHED_NANOS;
     }
 
     private boolean isUp(long host, long nowNanos) {
@@ -192,7 +206,9 @@ public abstract class HostLocator implements Locator {
             group.noLeaderReason = failure.text();
             group.avoidedHost = host;
             if (failure.kind() == Failure.Kind.NOT_LEADER) {
-                group.onLeader(ReplicaRow.hostOf(failure.leader()));
+                long named = ReplicaRow.hostOf(failure.leader());
+                group.vouched = new Vouched(named, group.sender.clock().nanoTime());
+                group.onLeader(named);
             } else if (group.leaderHost == host) {
                 group.onLeader(0);
             }

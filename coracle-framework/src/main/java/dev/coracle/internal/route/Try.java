@@ -93,12 +93,19 @@ final class Try extends PendingCalls.Call {
         if (!maybeEnd()) {
             return;
         }
-        if (isSlow()) {
-            target.report = null;
-        }
+        boolean slow = isSlow();
         TaskCodec.Relayed wrapper = TaskCodec.Relayed.decode(bytes);
         byte[] reply = wrapper == null ? bytes : wrapper.reply();
         Failure failure = TaskCodec.failureIn(reply);
+        if (slow
+                && failure != null
+                && (failure.kind() == Failure.Kind.TIMED_OUT || failure.kind() == Failure.Kind.OVERLOADED)) {
+            // Its time has run out there, and what is left must not carry it to the next leader.
+            attempt.giveUp(failure);
+            return;
+        } else if (slow) {
+            target.report = null;
+        }
         if (failure == null) {
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {

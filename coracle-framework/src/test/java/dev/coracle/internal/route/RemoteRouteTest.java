@@ -44,7 +44,7 @@ class RemoteRouteTest {
 
     private record Due(long nanos, long number, Runnable task) {}
 
-    private record Sent(String address, CompletableFuture<byte[]> reply) {}
+    private record Sent(String address, boolean relayed, CompletableFuture<byte[]> reply) {}
 
     private final PriorityQueue<Due> timer =
             new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
@@ -113,7 +113,7 @@ class RemoteRouteTest {
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
                 CompletableFuture<byte[]> reply = new CompletableFuture<>();
                 if (kind != CallKind.MEMBERS) {
-                    sent.add(new Sent(address, reply));
+                    sent.add(new Sent(address, request[0] != 0, reply));
                 } else if (!silent.contains(address)) {
                     reply.complete(new MemberList(
                                     leader,
@@ -214,6 +214,34 @@ class RemoteRouteTest {
                 .extracting(Failure::text)
                 .asString()
                 .startsWith("two leaders have failed");
+    }
+
+    @Test
+    void aSlowQueryWhoseTimeRunsOutAtItsHostIsNotSentAgain() {
+        query();
+        slowQuery = MemberList.fingerprint(QUESTION);
+        run(3);
+        leader = 2;
+
+        sent.get(0).reply.complete(TaskCodec.failure(Replies.failure(Failure.Kind.TIMED_OUT, "late")));
+        run(20);
+
+        assertThat(addresses()).containsExactly("host1");
+        assertThat(failures).hasSize(1);
+    }
+
+    @Test
+    void aQueryIsRelayedOnlyAfterAReplicaHasNamedTheLeaderThatIsOutOfReach() {
+        silent.add("host1");
+        query();
+        sent.get(0).reply.complete(TaskCodec.failure(Replies.refused("no")));
+        run(20);
+
+        query();
+        sent.get(1).reply.complete(TaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 1, "it does not lead")));
+        run(1);
+
+        assertThat(sent).extracting(Sent::relayed).containsExactly(false, false, true);
     }
 
     @Test

@@ -54,6 +54,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final int actionsPerGroup;
 
     private final long seed;
+    private final boolean triesStaleName;
     private final Supplier<? extends Workload<C, R, S>> workloads;
     private final Plan plan;
     private final SplittableRandom random;
@@ -139,6 +140,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 releases,
                 !settings.leases());
         nemesis.setDeclareGroups(this::declareLater);
+        triesStaleName = options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         sendsHarmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
     }
 
@@ -228,6 +230,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             processes.run(RunSteps.STEP);
             // A replica verifies its checkpoint in the background, so it may find damage after it has caught up.
             steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        }
+        if (triesStaleName) {
+            new StaleNameTrial(loads.get(0).target()).run(operator);
         }
         loads.forEach(GroupLoad::requireLinearizable);
         return steps.report(

@@ -50,6 +50,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
             List.of(Duration.ofMillis(300), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(4));
 
     private final long seed;
+    private final boolean triesStaleName;
     private final int actions;
     private final Cluster<Numbered<C>, Numbered<R>> cluster;
     private final Processes processes;
@@ -140,6 +141,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                 others,
                 releases,
                 !settings.leases());
+        triesStaleName = options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         harmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(3) == 0
                 ? new HarmfulRequest<>(
                         cluster,
@@ -210,6 +212,9 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                     processes.time().compareTo(MAX_RUN_TIME) < 0,
                     "the last queries are not answered");
             processes.run(RunSteps.STEP);
+        }
+        if (triesStaleName) {
+            new StaleNameTrial(new Target(cluster, clients, inspections::write)).run(operator);
         }
         Model<?, Object, R> model = workload.model();
         if (model != null) {

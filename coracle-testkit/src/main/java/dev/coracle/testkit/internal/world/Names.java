@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.world;
 
+import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.world.Wires.Port;
 import dev.coracle.transport.grpc.internal.dial.NameWatch;
 import java.net.InetAddress;
@@ -10,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -29,7 +29,8 @@ final class Names {
     Names(Wires wires, SimProcess process, Consumer<String> disconnect) {
         this.wires = wires;
         watch = new NameWatch(
-                check -> process.after(TimeUnit.SECONDS.toNanos(NameWatch.CHECK_SECONDS), check),
+                // As with the real defaults, a name is checked every two election timeouts.
+                check -> process.after(2 * Timing.ELECTION_NANOS, check),
                 watched -> CompletableFuture.completedFuture(List.of(ipOf(wires.resolve(nameOf(watched))))),
                 watched -> misled.containsKey(nameOf(watched)),
                 watched -> {

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * Thread-safe.
  */
 public final class NameWatch {
-    public static final long CHECK_SECONDS = 2;
+    private static final long CHECK_SECONDS = 2;
 
     private record Connection(String address, InetAddress ip) {}
 
@@ -46,7 +46,7 @@ public final class NameWatch {
                 dialer::forget);
     }
 
-    /** @param later runs the next check after {@link #CHECK_SECONDS} */
+    /** @param later runs the next check after a pause */
     public NameWatch(
             Consumer<Runnable> later,
             Function<String, CompletableFuture<List<InetAddress>>> resolver,

@@ -1,0 +1,91 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Raft;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.nemesis.AvailabilityCheck;
+import dev.coracle.testkit.internal.nemesis.Target;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulatedNetwork;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * Lets the name of one member of a healthy group lead to another. That one must not answer in its place, and a third member
+ * must reach the leader again soon after the name is right, although its connection has outlasted the stale name.
+ */
+final class StaleNameTrial {
+    private static final Duration STEP = Duration.ofNanos(Timing.ELECTION_NANOS);
+    private static final int MAX_STEPS = 20;
+
+    private final RaftGroup<?, ?> group;
+    private final AvailabilityCheck.Writer writer;
+    private final Processes processes;
+    private final SimulatedNetwork network;
+
+    StaleNameTrial(Target target) {
+        group = target.group();
+        writer = target.writer();
+        processes = group.processes();
+        network = processes.network();
+    }
+
+    /** Does nothing unless the group has a leader and two more members. */
+    void run(Operator operator) {
+        int leader = group.leader();
+        int[] others = IntStream.range(0, processes.hosts())
+                .filter(host -> host != leader && operator.isMember(host) && group.member(host) != null)
+                .toArray();
+        if (leader >= 0 && others.length >= 2 && operator.isHealthy()) {
+            answerForAnother(leader, others[0], others[1]);
+            outlastTheName(leader, others[0], others[1]);
+        }
+    }
+
+    private void answerForAnother(int leader, int caller, int absent) {
+        String name = processes.address(absent);
+        processes.note(name + " leads to the leader, while its own host applies nothing");
+        network.lead(name, processes.address(leader));
+        Host hanging = processes.host(absent);
+        hanging.setFaultyGroup(null);
+        hanging.hangMachine(FaultTimer.UNTIL_REPAIRED.toNanos());
+        CompletableFuture<Long> written = new CompletableFuture<>();
+        writer.write(leader, written::complete);
+        Raft<?, ?, ?> raft = group.member(caller);
+        if (processes.runUntilDone(written, STEP) && raft != null) {
+            CompletableFuture<?> applied = raft.awaitAppliedEverywhere(written.join());
+            processes.runUntilDone(applied, STEP);
+            RunSteps.require(
+                    Invariant.CERTAINTY,
+                    !applied.isDone() || applied.isCompletedExceptionally(),
+                    "the leader has answered for " + name + ", which has applied nothing");
+        }
+        hanging.hangMachine(0);
+        network.lead(name, name);
+    }
+
+    private void outlastTheName(int leader, int caller, int other) {
+        String name = processes.address(leader);
+        processes.note(name + " leads to a follower");
+        network.reset(processes.address(caller), name);
+        network.lead(name, processes.address(other));
+        processes.run(STEP);
+        writer.write(caller, index -> {});
+        processes.run(STEP);
+        network.lead(name, name);
+        CompletableFuture<Long> written = new CompletableFuture<>();
+        for (int i = 0; i < MAX_STEPS && !written.isDone(); i++) {
+            writer.write(caller, written::complete);
+            processes.runUntilDone(written, STEP);
+        }
+        RunSteps.require(
+                Invariant.MAJORITY_SERVES,
+                written.isDone() || group.member(caller) == null,
+                "host " + caller + " does not reach its leader, although all names are right again");
+    }
+}
