@@ -26,7 +26,7 @@ public interface Destination {
     /** Called by the timer in each tick in which a try is overdue. */
     default void onOverdue() {}
 
-    /** @param relayedTo the id of the member that has performed a try, or 0 if the target has */
+    /** Called when a try was performed: by the member {@code relayedTo}, or by the target if that is 0. */
     default void onSuccess(long relayedTo) {}
 
     /** Called when the target does not lead, has stopped or cannot be reached. */

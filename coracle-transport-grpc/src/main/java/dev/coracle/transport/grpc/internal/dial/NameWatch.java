@@ -46,7 +46,7 @@ public final class NameWatch {
                 dialer::forget);
     }
 
-    /** @param later runs the next check after a pause */
+    /** A watch whose next check is run by {@code later}, after a pause. */
     public NameWatch(
             Consumer<Runnable> later,
             Function<String, CompletableFuture<List<InetAddress>>> resolver,
