@@ -52,8 +52,8 @@ public abstract class HostLocator implements Locator {
     /** The leader that a replica has last named in a refusal. */
     private volatile Vouched vouched = new Vouched(0, 0);
 
-    /** The last sign of life for which parked attempts have waited. */
-    private volatile @Nullable CompletableFuture<?> awaited;
+    /** The future of the last sign of life for which parked attempts have waited. */
+    private volatile @Nullable Object awaited;
 
     protected HostLocator(String group, Sender sender, ParkedAttempts parked) {
         this.group = group;
@@ -116,7 +116,8 @@ public abstract class HostLocator implements Locator {
         if (!heard.isDone() && !attempt.task().isIdempotent() && !peer.isLocal()) {
             // If the host is silent, this request could never be taken back and sent to another.
             park(attempt, peer.address + " has not answered yet");
-            if (!heard.equals(awaited)) {
+            Object sign = heard;
+            if (!sign.equals(awaited)) {
                 awaited = heard;
                 var unused = heard.thenRun(parked::wakeAll);
             }
