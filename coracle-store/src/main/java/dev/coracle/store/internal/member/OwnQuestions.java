@@ -99,6 +99,7 @@ final class OwnQuestions {
         }
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // The identity of the future is meant.
     private void forget(CompletableFuture<Reply> answer) {
         // A poll that is canceled frees its place.
         answer.cancel(false);
