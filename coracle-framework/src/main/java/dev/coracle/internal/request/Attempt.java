@@ -109,6 +109,11 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         return deadlineNanos;
     }
 
+    /** Whether an earlier try may have been applied. */
+    public boolean hasUnknownOutcome() {
+        return lastUnknown != null;
+    }
+
     /** The deadline of the current try. */
     public long tryDeadlineNanos() {
         return tryDeadlineNanos;

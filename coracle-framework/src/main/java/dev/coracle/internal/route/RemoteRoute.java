@@ -1,7 +1,6 @@
 package dev.coracle.internal.route;
 
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.ResultDecoder;
@@ -80,7 +79,7 @@ public final class RemoteRoute extends Route {
             return;
         }
         long clusterId = destination.target().peer.clusterId;
-        if (ClusterIds.isRestored(clusterId) && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
+        if (attempt.hasUnknownOutcome() && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
             // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
             attempt.failed(
                     Replies.refused("the cluster that may have applied the request was replaced by a restored one"));

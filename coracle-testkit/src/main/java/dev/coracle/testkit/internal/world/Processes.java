@@ -218,6 +218,7 @@ public final class Processes implements AutoCloseable {
 
     /** Adds a host outside of the cluster under test, for a client or for a member of another cluster. */
     public Host addOutsider(String address) {
+        network.onTakenOver(address);
         Host machine = new Host(address, events, random.split());
         outsiders.add(machine);
         return machine;

@@ -148,6 +148,11 @@ public final class SimulatedNetwork {
         staleNames.put(name, address);
     }
 
+    /** Called when another cluster takes over an address. Joiners and new clients trust the first cluster that their names reach. */
+    void onTakenOver(String address) {
+        staleNames.values().removeIf(address::equals);
+    }
+
     /** Adds a random delay of up to {@code nanos} to one direction of a link. A value of 0 removes the delay. */
     public void slowDown(String from, String to, long nanos) {
         link(from, to).slowNanos = nanos;
