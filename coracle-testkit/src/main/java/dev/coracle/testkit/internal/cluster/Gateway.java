@@ -47,6 +47,11 @@ public abstract class Gateway<C, R> {
      */
     public abstract Proposer<C, R> proposer();
 
+    /** Whether queries go to the leader, and so are linearizable whatever consistency they ask for. */
+    public boolean asksLeader() {
+        return true;
+    }
+
     public abstract CompletableFuture<R> query(C query, Consistency consistency);
 
     public abstract CompletableFuture<ClientSession<C, R>> openSession();
@@ -105,6 +110,11 @@ public abstract class Gateway<C, R> {
         @Override
         public Proposer<C, R> proposer() {
             return raft;
+        }
+
+        @Override
+        public boolean asksLeader() {
+            return asksLeader;
         }
 
         @Override

@@ -195,14 +195,15 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             lastSucceeded = false;
             long now = processes.time().toNanos();
             boolean stale = action.query() != null && action.consistency() == Consistency.STALE;
-            int operation = stale
-                    ? history.invokeStale(name, cluster.runName(host), action.input(), now)
-                    : history.invoke(name, action.input(), now);
             Numbered<C> request = application.request(action, processes.host(host));
             if (settings.sessions && continues && action.command() != null) {
-                new SessionCommand(this, operation, request).tryOn(host);
+                new SessionCommand(this, history.invoke(name, action.input(), now), request).tryOn(host);
                 return;
             }
+            Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, isRemote && !stale);
+            int operation = stale && !gateway.asksLeader()
+                    ? history.invokeStale(name, cluster.runName(host), action.input(), now)
+                    : history.invoke(name, action.input(), now);
             boolean[] ended = {false};
             Consumer<Runnable> endOnce = record -> {
                 if (!ended[0]) {
@@ -211,7 +212,6 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                     end(continues);
                 }
             };
-            Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, isRemote && !stale);
             cluster.calls()
                     .onEnd(
                             action.command() != null
