@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The store's group as a process with a host reaches it. Commands and sessions use the host's client, so they outlive the host's
- * replica. Questions stay in this process while that replica serves.
+ * replica. Questions stay in this process while that replica serves and keeps up.
  */
 public final class HostedCluster implements Cluster {
     private static final StoreCapacity UNKNOWN = new StoreCapacity(false, 0, 0);
