@@ -3,9 +3,7 @@ package dev.coracle.store.internal.client;
 import dev.coracle.RaftException;
 import dev.coracle.World;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -38,7 +36,7 @@ public final class Scheduler implements AutoCloseable {
     private final Executor steps;
 
     /** Guarded by this, like {@link #closed}. */
-    private final Set<Step> unfinished = new LinkedHashSet<>();
+    private final IntrusiveList<Step> unfinished = new IntrusiveList<>();
 
     private boolean closed;
 
@@ -183,7 +181,7 @@ public final class Scheduler implements AutoCloseable {
     }
 
     private synchronized List<Step> unfinished() {
-        return List.copyOf(unfinished);
+        return unfinished.toList();
     }
 
     private void sweep() {
@@ -250,7 +248,7 @@ public final class Scheduler implements AutoCloseable {
     }
 
     /** A step that runs at most once. Its own methods allocate nothing. */
-    private abstract class Step {
+    private abstract class Step extends IntrusiveList.Link<Step> {
         private final Consumer<Throwable> onError;
         private boolean begun;
 

@@ -83,7 +83,7 @@ public final class QueueIndex {
 
     /** The oldest or the newest of the keys that were created before {@code limit}. */
     private @Nullable KeyValue find(History history, long revision, Span queue, boolean oldest, long limit) {
-        Keyspace keys = history.keysAt(revision);
+        Keyspace keys = history.keysAt(revision, queue);
         Collection<KeyValue> entries = keys.ascending(queue);
         if (entries.size() <= SHORT_KEYS || entries.size() > MAX_KEYS) {
             return scan(entries, oldest ? Place.ORDER : Place.ORDER.reversed(), limit);
@@ -133,6 +133,8 @@ public final class QueueIndex {
             return false;
         }
         long maxVisits = visits + 4L * order.places.size();
+        Keyspace before = history.keysAt(order.revision, queue);
+        Keyspace after = history.keysAt(target, queue);
         for (long revision = low + 1; revision <= high; revision++) {
             for (Event event : history.eventsAt(revision)) {
                 if (++visits > maxVisits) {
@@ -140,10 +142,7 @@ public final class QueueIndex {
                 }
                 ByteString key = event.entry().key();
                 if (queue.contains(key)) {
-                    replace(
-                            order,
-                            history.keysAt(order.revision).get(key),
-                            history.keysAt(target).get(key));
+                    replace(order, before.get(key), after.get(key));
                 }
             }
         }

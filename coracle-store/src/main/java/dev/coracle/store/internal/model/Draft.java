@@ -104,7 +104,7 @@ final class Draft {
             return reader.get(keys, get, revision());
         }
         before.requireRevision(get.revision());
-        return reader.get(before.history().keysAt(get.revision()), get, revision());
+        return reader.get(before.history().keysAt(get.revision(), get.span()), get, revision());
     }
 
     private Result.Put put(Op.Put put) {

@@ -76,7 +76,7 @@ public record Footprint(long narrow, long wide, long padding) {
 
     /**
      * What a revision adds to the history: its events, the entries that they replace, and the paths to them in the tree of the
-     * revision before.
+     * revision before. The paths count although few revisions have a tree, since readers can bring that many nodes back.
      *
      * @param keysBefore the size of that tree
      */

@@ -55,4 +55,26 @@ public final class Keyspace {
         KeyValue entry = event.entry();
         return new Keyspace(event.isDeletion() ? tree.minus(entry.key()) : tree.plus(entry.key(), entry));
     }
+
+    /** The keys after those events of a revision that are in a span. */
+    Keyspace after(List<Event> events, Span span) {
+        Keyspace keys = this;
+        for (Event event : events) {
+            keys = span.contains(event.entry().key()) ? keys.after(event) : keys;
+        }
+        return keys;
+    }
+
+    /** The keys before those events of a revision that are in a span. The events must have their previous entries. */
+    Keyspace before(List<Event> events, Span span) {
+        TreePMap<ByteString, KeyValue> earlier = tree;
+        for (int i = events.size() - 1; i >= 0; i--) {
+            ByteString key = events.get(i).entry().key();
+            KeyValue previous = events.get(i).previous();
+            if (span.contains(key)) {
+                earlier = previous == null ? earlier.minus(key) : earlier.plus(key, previous);
+            }
+        }
+        return new Keyspace(earlier);
+    }
 }

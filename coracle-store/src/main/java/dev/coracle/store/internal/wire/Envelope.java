@@ -26,7 +26,7 @@ final class Envelope {
     static final int TXN = 4;
 
     long kind;
-    final List<Long> numbers = new ArrayList<>();
+    final List<Long> numbers = new ArrayList<>(0);
     final List<ByteString> bytes = new ArrayList<>(0);
     final List<Event> events = new ArrayList<>(0);
     Op.@Nullable Txn txn;

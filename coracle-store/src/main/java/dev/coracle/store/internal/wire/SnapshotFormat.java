@@ -17,6 +17,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ public final class SnapshotFormat {
     private SnapshotFormat() {}
 
     public static void write(State state, OutputStream target) throws IOException {
-        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target));
         out.writeInt(MAGIC);
         out.writeByte(VERSION);
         out.writeLong(state.clusterId());
@@ -59,39 +60,76 @@ public final class SnapshotFormat {
             out.writeLong(lease.stamp());
             out.writeBoolean(lease.ownedByKey());
         }
-        writeHistory(state.history(), out);
         out.flush();
+        writeHistory(state.history(), target);
+        target.flush();
     }
 
-    private static void writeHistory(History history, DataOutputStream out) throws IOException {
-        out.writeLong(history.oldest());
-        out.writeBoolean(history.compacted() != 0);
+    private static void writeHistory(History history, OutputStream target) throws IOException {
+        EntryWriter out = new EntryWriter(target);
         Keyspace base = history.keysAt(history.oldest());
+        out.room(Long.BYTES + 1).putLong(history.oldest()).put((byte) (history.compacted() == 0 ? 0 : 1));
         out.writeInt(base.size());
         for (KeyValue entry : base.ascending(Span.all())) {
-            writeEntry(entry, out);
+            out.writeEntry(entry);
         }
-        writeEvents(history.eventsAt(history.oldest()), out);
+        out.writeEvents(history.eventsAt(history.oldest()));
         out.writeInt((int) (history.newest() - history.oldest()));
         for (long revision = history.oldest() + 1; revision <= history.newest(); revision++) {
-            writeEvents(history.eventsAt(revision), out);
+            out.writeEvents(history.eventsAt(revision));
         }
+        out.drain();
     }
 
-    private static void writeEvents(List<Event> events, DataOutputStream out) throws IOException {
-        out.writeInt(events.size());
-        for (Event event : events) {
-            writeEntry(event.entry(), out);
-        }
-    }
+    /** Writes the bulk of a snapshot. A {@link DataOutputStream} would lock its buffer for each number, and copy each value twice. */
+    private static final class EntryWriter {
+        private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        private final OutputStream target;
 
-    private static void writeEntry(KeyValue entry, DataOutputStream out) throws IOException {
-        writeBytes(entry.key(), out);
-        writeBytes(entry.value(), out);
-        out.writeLong(entry.createRevision());
-        out.writeLong(entry.modRevision());
-        out.writeLong(entry.version());
-        out.writeLong(entry.lease());
+        EntryWriter(OutputStream target) {
+            this.target = target;
+        }
+
+        void writeEvents(List<Event> events) throws IOException {
+            writeInt(events.size());
+            for (Event event : events) {
+                writeEntry(event.entry());
+            }
+        }
+
+        void writeEntry(KeyValue entry) throws IOException {
+            writeBytes(entry.key());
+            writeBytes(entry.value());
+            room(4 * Long.BYTES)
+                    .putLong(entry.createRevision())
+                    .putLong(entry.modRevision())
+                    .putLong(entry.version())
+                    .putLong(entry.lease());
+        }
+
+        void writeInt(int number) throws IOException {
+            room(Integer.BYTES).putInt(number);
+        }
+
+        private void writeBytes(ByteString bytes) throws IOException {
+            writeInt(bytes.size());
+            for (int from = 0; from < bytes.size(); from += BUFFER_BYTES) {
+                ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + BUFFER_BYTES));
+                piece.copyTo(room(piece.size()));
+            }
+        }
+
+        ByteBuffer room(int bytes) throws IOException {
+            if (buffer.remaining() < bytes) {
+                drain();
+            }
+            return buffer;
+        }
+
+        void drain() throws IOException {
+            target.write(buffer.array(), 0, buffer.position());
+            buffer.clear();
+        }
     }
 
     private static void writeBytes(ByteString bytes, DataOutputStream out) throws IOException {

@@ -10,6 +10,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Shape;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 import dev.coracle.store.internal.wire.Wire;
@@ -135,6 +136,11 @@ class FootprintTest {
         }
 
         private void print(String what) {
+            // The history is largest once readers have derived its trees.
+            History history = machine.state().history();
+            for (long revision = history.oldest(); revision <= history.newest(); revision++) {
+                var unused = history.keysAt(revision);
+            }
             long measured = usedBytes() - emptyBytes;
             System.out.println(MEASURED + measured + " estimated " + estimate() + " " + what);
         }

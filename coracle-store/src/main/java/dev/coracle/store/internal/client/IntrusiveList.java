@@ -1,0 +1,62 @@
+package dev.coracle.store.internal.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A list whose elements carry its links, so that adding and removing neither allocate nor hash. An element is in at most one. Not
+ * thread-safe.
+ */
+final class IntrusiveList<E extends IntrusiveList.Link<E>> {
+    /** The base class of an element. Both links are null while it is in no list. */
+    abstract static class Link<E> {
+        private @Nullable E previous;
+        private @Nullable E next;
+    }
+
+    private @Nullable E first;
+    private @Nullable E last;
+
+    void add(E element) {
+        links(element).previous = last;
+        if (last == null) {
+            first = element;
+        } else {
+            links(last).next = element;
+        }
+        last = element;
+    }
+
+    /** Does nothing if the element is not in the list. */
+    @SuppressWarnings("ReferenceEquality") // The identity of the element is meant.
+    void remove(E element) {
+        E previous = links(element).previous;
+        E next = links(element).next;
+        if (previous != null) {
+            links(previous).next = next;
+        } else if (first == element) {
+            first = next;
+        }
+        if (next != null) {
+            links(next).previous = previous;
+        } else if (last == element) {
+            last = previous;
+        }
+        links(element).previous = null;
+        links(element).next = null;
+    }
+
+    List<E> toList() {
+        List<E> elements = new ArrayList<>();
+        for (E element = first; element != null; element = links(element).next) {
+            elements.add(element);
+        }
+        return elements;
+    }
+
+    /** Private fields cannot be reached through a type variable. */
+    private Link<E> links(E element) {
+        return element;
+    }
+}
