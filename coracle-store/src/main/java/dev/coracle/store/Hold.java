@@ -28,7 +28,7 @@ public interface Hold extends AutoCloseable {
      * Releases the hold. Waits for the cluster up to the request timeout, and goes on trying in the background after that. Only
      * the first call has an effect.
      *
-     * @throws HoldLostException if the hold was lost before
+     * @throws HoldLostException if the hold was lost before, also if only the release finds its key deleted
      */
     @Override
     void close();

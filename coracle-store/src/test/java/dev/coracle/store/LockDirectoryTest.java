@@ -237,4 +237,21 @@ class LockDirectoryTest {
         assertThatThrownBy(() -> locks.list("", "page 2", 1).join()).hasMessageStartingWith("cursor: \"page 2\"");
         assertThatThrownBy(() -> Store.builder().processName("")).hasMessageStartingWith("processName: 0 characters");
     }
+
+    @Test
+    void aReleaseThatFindsItsKeyGoneReportsTheLoss() throws Exception {
+        try (Store unaware = STORE.connect(OneMember.patient().leaseTtl(Duration.ofHours(1)))) {
+            Hold freed = unaware.lock("unaware").acquire();
+            Hold revoked = unaware.semaphore("unaware-too", 2).acquire();
+            member.keys().delete(Op.delete(Span.prefix("unaware/"))).join();
+            assertThatThrownBy(freed::close)
+                    .isInstanceOf(HoldLostException.class)
+                    .hasMessageContaining("its key was deleted");
+
+            member.keys().revoke(holderOf("unaware-too").lease()).join();
+            assertThatThrownBy(revoked.closeAsync()::join).hasCauseInstanceOf(HoldLostException.class);
+            assertThat(unaware.activity().lostHolds()).isEqualTo(2);
+            assertThat(unaware.activity().holders()).isZero();
+        }
+    }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -120,6 +121,76 @@ class SharedHoldsTest {
         assertThat(STORE.entries("semaphore:pool/")).isEmpty();
     }
 
+    /** Queues a key that no process is behind, so that it can only move if another moves it. */
+    private static String queueStranger(String semaphore, int number, String value) {
+        long lease = STORE.member().keys().grant(Duration.ofMinutes(10)).join().id();
+        String id = Long.toHexString(lease) + "-" + number;
+        STORE.member()
+                .keys()
+                .put(Op.put(semaphore + "wait/" + id, value).withLease(lease))
+                .join();
+        return id;
+    }
+
+    @Test
+    void theFirstWaiterAdmitsAsManyAsThereArePermitsFreeButNoneOfAnOlderVersion() throws Exception {
+        String prefix = "semaphore:group/5/";
+        try (Store leaving = STORE.connect()) {
+            for (int i = 0; i < 4; i++) {
+                var unused = leaving.semaphore("group", 5).acquire();
+            }
+            Hold staying = STORE.member().semaphore("group", 5).acquire();
+            FencedSemaphore semaphore = STORE.client().semaphore("group", 5);
+            CompletableFuture<Hold> first = semaphore.acquireAsync();
+            STORE.awaitKeys(prefix, 6);
+            String older = queueStranger(prefix, 1, "");
+            String newer = queueStranger(prefix, 2, "1");
+            CompletableFuture<Hold> fourth = semaphore.acquireAsync();
+            STORE.awaitKeys(prefix, 9);
+            CompletableFuture<Hold> fifth = semaphore.acquireAsync();
+            STORE.awaitKeys(prefix, 10);
+
+            long lease = STORE.entries(prefix + "held/").stream()
+                    .filter(entry -> entry.createRevision() != staying.token())
+                    .findFirst()
+                    .orElseThrow()
+                    .lease();
+            STORE.member().keys().revoke(lease).join();
+
+            // The fourth does not wait for the older version's key, which is ahead of it and never moves.
+            assertThat(fourth.join().token()).isNotEqualTo(first.join().token());
+            STORE.awaitKeys(prefix + "held/" + newer, 1);
+            assertThat(STORE.entries(prefix + "wait/"))
+                    .hasSize(2)
+                    .anyMatch(entry -> entry.key().toStringUtf8().endsWith(older));
+            assertThat(fifth).isNotDone();
+            fifth.cancel(false);
+            List.of(staying, first.join(), fourth.join()).forEach(Hold::close);
+        }
+    }
+
+    @Test
+    void readersGoTogetherUpToTheNextWriter() throws Exception {
+        FencedReadWriteLock lock = STORE.client().readWriteLock("together");
+        Hold writer = lock.writeLock().acquire();
+        List<CompletableFuture<Hold>> readers =
+                Stream.generate(lock.readLock()::acquireAsync).limit(200).toList();
+        STORE.awaitKeys("rwlock:together/", 201);
+        CompletableFuture<Hold> next = lock.writeLock().acquireAsync();
+        STORE.awaitKeys("rwlock:together/", 202);
+        CompletableFuture<Hold> late = lock.readLock().acquireAsync();
+        STORE.awaitKeys("rwlock:together/", 203);
+
+        writer.close();
+        List<Hold> holds = readers.stream().map(CompletableFuture::join).toList();
+        assertThat(List.of(next, late)).noneMatch(CompletableFuture::isDone);
+        holds.stream().map(Hold::closeAsync).toList().forEach(CompletableFuture::join);
+        Hold second = next.join();
+        assertThat(late).isNotDone();
+        second.close();
+        late.join().close();
+    }
+
     /** Otherwise the keys of those that keep trying could hide a free permit from all of them for ever. */
     @Test
     void aCallThatWillNotWaitPutsNoKeyIntoAFullSemaphore() throws Exception {
@@ -183,7 +254,9 @@ class SharedHoldsTest {
             entries.addAll(STORE.entries("semaphore:a%"));
             String lease = Long.toHexString(entries.get(0).lease());
             assertThat(entries)
-                    .allMatch(entry -> entry.value().isEmpty()
+                    .allMatch(entry -> entry.value()
+                                    .toStringUtf8()
+                                    .equals(entry.key().toStringUtf8().contains("/wait/") ? "1" : "")
                             && Long.toHexString(entry.lease()).equals(lease))
                     .extracting(entry -> entry.key().toStringUtf8())
                     .containsExactly(

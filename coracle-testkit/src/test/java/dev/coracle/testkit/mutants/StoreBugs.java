@@ -59,8 +59,8 @@ final class StoreBugs {
                     "the first waiter takes a permit when none is left",
                     Invariant.PERMITS_SUFFICE,
                     "lock/Permits.java",
-                    "countOf(result) < permits",
-                    "countOf(result) <= permits"),
+                    "long free = permits - countOf(result)",
+                    "long free = permits + 1 - countOf(result)"),
             bug(
                     "a cancelled future gets its lock all the same",
                     Invariant.CANCELLING_FREES,
@@ -83,8 +83,8 @@ final class StoreBugs {
                     "a leader accepts growth when a heap is full",
                     Invariant.STATE_FITS_HEAPS,
                     "member/GrowthGate.java",
-                    "tightest.freeBytes(state) <= 0",
-                    "false"),
+                    "tightest.freeBytes(state) > 0",
+                    "true"),
             bug(
                     "a cursor skips the revision that wakes it",
                     Invariant.WATCHES_COMPLETE,

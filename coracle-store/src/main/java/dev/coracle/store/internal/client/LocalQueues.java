@@ -1,14 +1,16 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.store.Span;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The waiters of one process, by lock and in the order of its queue. Only the oldest of each lock can be next, so the others need
+ * The waiters of one process, by lock and in the order of its queue. The others cannot go before the oldest, so they need
  * not ask for their turn, and cost the cluster nothing while they wait. Thread-safe.
  */
 public final class LocalQueues {
@@ -17,7 +19,7 @@ public final class LocalQueues {
 
     LocalQueues() {}
 
-    /** Adds a waiter, which must {@link #leave}. Completes when no older one is left, or it has left itself. */
+    /** Adds a waiter, which must {@link #leave}. Completes when no older one is left, or it is woken or has left. */
     public synchronized CompletableFuture<Boolean> join(Span queue, long createRevision) {
         NavigableMap<Long, CompletableFuture<Boolean>> waiters =
                 queues.computeIfAbsent(queue, unused -> new TreeMap<>());
@@ -27,6 +29,25 @@ public final class LocalQueues {
             oldest.complete(true);
         }
         return oldest;
+    }
+
+    /** Whether the waiter behind another one exists, and has not been woken. */
+    public synchronized boolean isNextAsleep(Span queue, long createRevision) {
+        Map.Entry<Long, CompletableFuture<Boolean>> next = waitersOf(queue).higherEntry(createRevision);
+        return next != null && !next.getValue().isDone();
+    }
+
+    /** Wakes the waiters that are older than a revision. */
+    public void wakeBefore(Span queue, long revision) {
+        List<CompletableFuture<Boolean>> older;
+        synchronized (this) {
+            older = List.copyOf(waitersOf(queue).headMap(revision).values());
+        }
+        older.forEach(waiter -> waiter.complete(true));
+    }
+
+    private NavigableMap<Long, CompletableFuture<Boolean>> waitersOf(Span queue) {
+        return queues.getOrDefault(queue, Collections.emptyNavigableMap());
     }
 
     /** Removes a waiter. It does no harm twice, and a second call makes up for one that has thrown. */

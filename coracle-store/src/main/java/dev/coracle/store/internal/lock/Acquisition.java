@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
@@ -229,8 +230,10 @@ final class Acquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == Reply.Turn.FIRST) {
-                        admit(claim, createRevision, false);
-                        localQueues.leave(rivals, createRevision);
+                        // The first waiter of a semaphore has no group yet.
+                        leaveQueue(claim, createRevision, !claim.movesKey());
+                    } else if (turn == Reply.Turn.GONE && claim.movesKey()) {
+                        leaveQueue(claim, createRevision, true);
                     } else if (turn == Reply.Turn.GONE) {
                         beginAgain(claim);
                     } else {
@@ -238,6 +241,31 @@ final class Acquisition {
                     }
                 },
                 onError);
+    }
+
+    /** @param inGroup whether the turn of other waiters may have come with this one */
+    private void leaveQueue(Claim claim, long createRevision, boolean inGroup) {
+        admit(claim, createRevision, false);
+        if (inGroup && admission.admitsGroups() && localQueues.isNextAsleep(rivals, createRevision)) {
+            wakeGroup();
+        }
+        localQueues.leave(rivals, createRevision);
+    }
+
+    /** Lets all waiters of this process ask at once that are older than every rival. If this fails, they ask one by one. */
+    private void wakeGroup() {
+        scheduler.whenDone(
+                requests.ask(new Request.Read(Op.all(QueueKeys.oldest(rivals, 1)))),
+                (reply, failure) -> {
+                    if (failure == null) {
+                        Result.Get read = (Result.Get)
+                                ((Reply.Ran) reply).result().results().get(0);
+                        localQueues.wakeBefore(
+                                rivals,
+                                read.first().map(KeyValue::createRevision).orElse(read.revision() + 1));
+                    }
+                },
+                thrown -> {});
     }
 
     private void admit(Claim claim, long createRevision, boolean free) {

@@ -21,6 +21,9 @@ interface Admission {
     /** The keys that a waiter queues behind. */
     Span rivals();
 
+    /** Whether several waiters can have their turn at once. */
+    boolean admitsGroups();
+
     /** Whether a call that will not wait should enter at all. */
     CompletableFuture<Boolean> mayBeFree();
 
@@ -39,8 +42,8 @@ interface Admission {
     boolean isFree(Result.Txn entered);
 
     /**
-     * Gives the token of a claim that is free or has had its turn; empty if it has lost its place. May be repeated after a
-     * failure.
+     * Gives the token of a claim that is free, has had its turn, or whose waiting key another has exchanged; empty if it has lost
+     * its place. May be repeated after a failure.
      */
     CompletableFuture<OptionalLong> admit(Claim claim, long createRevision, boolean free);
 }

@@ -45,6 +45,11 @@ final class Claim {
     private final CompletableFuture<Boolean> withdrawn = new CompletableFuture<>();
     private final AtomicBoolean withdrawing = new AtomicBoolean();
 
+    /** Whether an earlier deletion may have removed the key. */
+    private volatile boolean triedDeletion;
+
+    private volatile boolean foundDeleted;
+
     Claim(
             ProcessLease lease,
             ByteString key,
@@ -59,6 +64,16 @@ final class Claim {
         this.deletes = deletes;
         this.requests = requests;
         scheduler = requests.scheduler();
+    }
+
+    /** Whether it exchanges its key to become a holder. */
+    boolean movesKey() {
+        return !key.equals(waitingKey);
+    }
+
+    /** Whether the withdrawal has shown that somebody else had removed the key. */
+    boolean wasFoundDeleted() {
+        return foundDeleted;
     }
 
     /** Runs the transaction that puts the key if it succeeds. Its session repeats it for as long as the lease can last. */
@@ -120,6 +135,8 @@ final class Claim {
             finish();
             return;
         }
+        boolean firstTry = !triedDeletion;
+        triedDeletion = true;
         Op[] both = Stream.of(key, waitingKey)
                 .distinct()
                 .map(own -> Op.delete(Span.of(own)))
@@ -127,6 +144,8 @@ final class Claim {
         scheduler.whenDone(
                 deletes.send(() -> requests.once(new Request.Write(Op.all(both)), requests.timeout())),
                 (reply, failure) -> {
+                    // A lease that is no longer valid may have ended after the withdrawal began.
+                    foundDeleted |= failure == null && firstTry && deletedNothing((Reply.Ran) reply) && lease.isValid();
                     if (failure == null || !lease.isValid()) {
                         finish();
                     } else if (!requests.maybeRetry(failure, this::delete)) {
@@ -138,6 +157,10 @@ final class Claim {
                     }
                 },
                 thrown -> delete());
+    }
+
+    private static boolean deletedNothing(Reply.Ran ran) {
+        return ran.result().results().stream().allMatch(result -> ((Result.Delete) result).count() == 0);
     }
 
     private void finish() {

@@ -194,7 +194,8 @@ public final class Locks {
 
         private Optional<QueuedHold> holdOf(Optional<Acquisition.Won> outcome) {
             return outcome.map(won -> {
-                QueuedHold hold = new QueuedHold(won, scheduler, requests.timeout(), reason -> onEnd(won, reason));
+                QueuedHold hold = new QueuedHold(
+                        won, scheduler, requests.timeout(), holders::decrementAndGet, reason -> onLoss(won, reason));
                 holders.incrementAndGet();
                 return hold;
             });
@@ -209,12 +210,9 @@ public final class Locks {
             }
         }
 
-        private void onEnd(Acquisition.Won won, Optional<String> lossReason) {
-            holders.decrementAndGet();
-            lossReason.ifPresent(reason -> {
-                lostHolds.incrementAndGet();
-                LOG.warn("the hold of {} with token {} is lost: {}", Names.quote(queue.key()), won.token(), reason);
-            });
+        private void onLoss(Acquisition.Won won, String reason) {
+            lostHolds.incrementAndGet();
+            LOG.warn("the hold of {} with token {} is lost: {}", Names.quote(queue.key()), won.token(), reason);
         }
     }
 }

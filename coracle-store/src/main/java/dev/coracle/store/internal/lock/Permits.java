@@ -2,6 +2,7 @@ package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Compare;
+import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
@@ -18,7 +19,8 @@ import java.util.function.Consumer;
 
 /**
  * The admission to a semaphore. Waiters queue as for a lock. Only the first of them watches the holders, and when there is room,
- * it exchanges its key for one among them. So a handover takes the same few requests however long the queue is.
+ * it exchanges its key for one among them. So a handover takes the same few requests however long the queue is. If several
+ * permits are free, it also exchanges the keys of the waiters behind it, who then find themselves among the holders.
  *
  * <p>Invariant: a claim is admitted only if fewer claims than there are permits have entered before it and are still there. That
  * number never rises, so it need not be checked again when the keys are exchanged.
@@ -27,6 +29,14 @@ import java.util.function.Consumer;
  * would visit the whole queue.
  */
 final class Permits implements Admission {
+    /**
+     * The value of a waiter's key that others may exchange. Older versions leave it empty, and take a missing key for a lost place.
+     */
+    static final ByteString EXCHANGEABLE = ByteString.copyFromUtf8("1");
+
+    /** How many waiters the first one admits at most, with itself. The next first one goes on. */
+    private static final int MAX_GROUP = 256;
+
     private final int permits;
     private final Requests requests;
 
@@ -66,6 +76,11 @@ final class Permits implements Admission {
     @Override
     public Span rivals() {
         return waiters;
+    }
+
+    @Override
+    public boolean admitsGroups() {
+        return permits > 1;
     }
 
     /**
@@ -143,6 +158,21 @@ final class Permits implements Admission {
         return exchange.token;
     }
 
+    /** The operations that turn a waiter's key into a holder's. */
+    private Op[] exchangeOf(ByteString waitingKey, long lease) {
+        ByteString key = holders.key().concat(waitingKey.substring(waiters.key().size()));
+        return new Op[] {
+            Op.delete(Span.of(waitingKey)), Op.put(key, ByteString.EMPTY).withLease(lease)
+        };
+    }
+
+    /** Nothing depends on the outcome: a waiter that stays admits itself when it is the first. */
+    private void admitOther(KeyValue waiter) {
+        Op.Txn exchange = Op.when(Compare.createRevision(Span.of(waiter.key()), waiter.createRevision()))
+                .then(exchangeOf(waiter.key(), waiter.lease()));
+        var unused = requests.once(new Request.Write(exchange), requests.timeout());
+    }
+
     /** Turns one waiter into a holder. */
     private final class Exchange {
         final CompletableFuture<OptionalLong> token = new CompletableFuture<>();
@@ -159,8 +189,12 @@ final class Permits implements Admission {
         }
 
         void awaitRoom() {
-            run(requests.ask(new Request.Read(whileWaiting.then(count(holders)))), result -> {
-                if (countOf(result) < permits) {
+            run(requests.ask(new Request.Read(whileWaiting.then(count(waiters), count(holders)))), result -> {
+                long free = permits - countOf(result);
+                long room = Math.min(free, ((Result.Get) result.results().get(0)).count());
+                if (room > 1) {
+                    takeWithOthers(Math.min(room, MAX_GROUP));
+                } else if (room == 1) {
                     take();
                 } else {
                     // The span has the waiter's own key, so that the question ends when the waiter leaves.
@@ -170,10 +204,23 @@ final class Permits implements Admission {
             });
         }
 
+        /** The list is read apart from the counts, because it visits the whole queue. */
+        private void takeWithOthers(long room) {
+            Op.Get oldest =
+                    Op.get(waiters).sortedBy(Op.Get.Sort.CREATE_REVISION, false).withLimit(room);
+            run(requests.ask(new Request.Read(whileWaiting.then(oldest, count(holders)))), result -> {
+                take();
+                ((Result.Get) result.results().get(0))
+                        .entries().stream()
+                                .limit(Math.max(0, permits - countOf(result)))
+                                .filter(waiter -> waiter.value().equals(EXCHANGEABLE)
+                                        && !waiter.key().equals(claim.waitingKey))
+                                .forEach(Permits.this::admitOther);
+            });
+        }
+
         void take() {
-            Op.Txn exchange = whileWaiting.then(
-                    Op.delete(Span.of(claim.waitingKey)),
-                    Op.put(claim.key, ByteString.EMPTY).withLease(claim.lease.id));
+            Op.Txn exchange = whileWaiting.then(exchangeOf(claim.waitingKey, claim.lease.id));
             run(
                     requests.once(new Request.Write(exchange), requests.timeout()),
                     result -> token.complete(OptionalLong.of(result.revision())));
@@ -189,7 +236,7 @@ final class Permits implements Admission {
                 } else if (ran.result().succeeded()) {
                     stillWaiting.accept(ran.result());
                 } else {
-                    // An earlier exchange, whose answer was lost, may have succeeded.
+                    // Another waiter may have exchanged the key, or an earlier try whose answer was lost.
                     token.complete(((Result.Get) ran.result().results().get(0))
                             .first()
                             .map(held -> OptionalLong.of(held.createRevision()))

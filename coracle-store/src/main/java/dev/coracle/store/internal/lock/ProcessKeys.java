@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.store.internal.model.Names;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * of its holds whose token, divided by 256, is that group. Lines may outlast their holds, since no token is used twice.
  */
 final class ProcessKeys {
-    static final String PREFIX = "coracle:process:";
+    static final String PREFIX = Names.PROCESSES;
 
     private static final int TOKENS_PER_GROUP = 256;
 

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The keys of one lock of any kind, as a process sees them that has not made them. */
 record QueueKeys(Kind kind, String name, Span span) {
-    private static final String SHEDLOCK = "shedlock:";
-
     /** More than the key of the longest name has. */
     private static final int MAX_KEY_BYTES = 4096;
 
@@ -37,8 +35,8 @@ record QueueKeys(Kind kind, String name, Span span) {
             return null;
         }
         String text = key.toStringUtf8();
-        if (text.startsWith(SHEDLOCK)) {
-            return new QueueKeys(Kind.SHEDLOCK, text.substring(SHEDLOCK.length()), Span.of(key));
+        if (text.startsWith(Names.SHEDLOCK)) {
+            return new QueueKeys(Kind.SHEDLOCK, text.substring(Names.SHEDLOCK.length()), Span.of(key));
         }
         Matcher claim = CLAIM.matcher(text);
         if (!claim.matches() || Long.parseUnsignedLong(claim.group(1), 16) != entry.lease()) {
@@ -62,12 +60,12 @@ record QueueKeys(Kind kind, String name, Span span) {
 
     /** Where the keys of the locks are whose names begin with a text. */
     static List<Span> spansOfPrefix(String prefix) {
-        return spans(prefix, "", Span.prefix(SHEDLOCK + prefix));
+        return spans(prefix, "", Span.prefix(Names.SHEDLOCK + prefix));
     }
 
     /** Where the keys of the locks of a name are. */
     static List<Span> spansOfName(String name) {
-        return spans(name, "/", Span.of(SHEDLOCK + name));
+        return spans(name, "/", Span.of(Names.SHEDLOCK + name));
     }
 
     private static List<Span> spans(String name, String end, Span shedLock) {
@@ -87,7 +85,7 @@ record QueueKeys(Kind kind, String name, Span span) {
                 : Op.all(oldest(span, 2L * limit));
     }
 
-    private static Op.Get oldest(Span keys, long limit) {
+    static Op.Get oldest(Span keys, long limit) {
         return Op.get(keys)
                 .sortedBy(Op.Get.Sort.CREATE_REVISION, false)
                 .withContent(Op.Get.Content.KEYS)

@@ -20,6 +20,8 @@ final class QueuedHold implements Hold {
     /** The timer keeps a task in memory, so a release checks its deadline in steps. */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private static final String FOUND_DELETED = "its key was deleted, or its lease was revoked";
+
     private final Claim claim;
     private final long token;
     private final Scheduler scheduler;
@@ -28,20 +30,31 @@ final class QueuedHold implements Hold {
     /** How the hold has ended: with the reason of its loss, or empty if it was released. The first end counts. */
     private final CompletableFuture<Optional<String>> end = new CompletableFuture<>();
 
+    /** The reason of a loss, also of one that only the release has shown. It never completes otherwise. */
+    private final CompletableFuture<String> loss = new CompletableFuture<>();
+
     /** What {@link #lost} gave last. Guarded by this. */
     private @Nullable CompletableFuture<Hold> lost;
 
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    QueuedHold(Acquisition.Won won, Scheduler scheduler, Duration releaseTimeout, Consumer<Optional<String>> onEnd) {
+    QueuedHold(
+            Acquisition.Won won,
+            Scheduler scheduler,
+            Duration releaseTimeout,
+            Runnable onEnd,
+            Consumer<String> onLoss) {
         this.scheduler = scheduler;
         this.releaseTimeout = releaseTimeout;
         claim = won.claim();
         token = won.token();
         claim.lease.onHeld(claim, token);
         scheduler.whenDone(claim.lost, () -> end.complete(Optional.of(claim.lost.join())));
-        // It only counts and logs, and must not do so twice.
-        scheduler.whenDone(end, (reason, failure) -> onEnd.accept(reason), thrown -> {});
+        // These only count and log, and must not do so twice.
+        scheduler.whenDone(end, (reason, failure) -> onEnd.run(), thrown -> {});
+        scheduler.whenDone(loss, (reason, failure) -> onLoss.accept(reason), thrown -> {});
+        scheduler.whenDone(end, () -> end.join().ifPresent(loss::complete));
+        scheduler.whenDone(claim.lost, this::noteDeletion);
     }
 
     @Override
@@ -91,9 +104,15 @@ final class QueuedHold implements Hold {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Boolean> withdrawn = giveUp();
-        return end.join().isPresent()
-                ? CompletableFuture.failedFuture(lostException())
-                : scheduler.forApplication(scheduler.<Boolean, Void>map(withinTimeout(withdrawn), done -> null));
+        if (end.join().isPresent()) {
+            return CompletableFuture.failedFuture(lostException());
+        }
+        CompletableFuture<Void> outcome = new CompletableFuture<>();
+        scheduler.whenDone(withinTimeout(withdrawn), () -> {
+            var unused =
+                    claim.wasFoundDeleted() ? outcome.completeExceptionally(lostException()) : outcome.complete(null);
+        });
+        return scheduler.forApplication(outcome);
     }
 
     /** Gives the hold up, and waits for the cluster unless it was lost. Returns false if it was. */
@@ -103,7 +122,13 @@ final class QueuedHold implements Hold {
         if (held) {
             var unused = scheduler.join(withinTimeout(withdrawn));
         }
-        return held;
+        return held && !claim.wasFoundDeleted();
+    }
+
+    private void noteDeletion() {
+        if (claim.wasFoundDeleted()) {
+            loss.complete(FOUND_DELETED);
+        }
     }
 
     /** Ends the hold before its key is deleted. Does not block, and does no harm twice. */
@@ -135,7 +160,8 @@ final class QueuedHold implements Hold {
 
     HoldLostException lostException() {
         return new HoldLostException("the hold of " + Names.quote(claim.key) + " with token " + token + " is lost: "
-                + end.getNow(Optional.empty()).orElse(claim.lease.lossReason())
+                + end.getNow(Optional.empty())
+                        .orElse(claim.wasFoundDeleted() ? FOUND_DELETED : claim.lease.lossReason())
                 + ". Another process may have had it meanwhile");
     }
 

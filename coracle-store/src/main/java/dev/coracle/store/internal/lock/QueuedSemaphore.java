@@ -1,6 +1,5 @@
 package dev.coracle.store.internal.lock;
 
-import com.google.protobuf.ByteString;
 import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Hold;
 import dev.coracle.store.internal.model.Names;
@@ -20,22 +19,22 @@ final class QueuedSemaphore implements FencedSemaphore {
 
     @Override
     public Hold acquire() throws InterruptedException {
-        return contest.enter(ByteString.EMPTY, Acquisition.FOREVER).orElseThrow();
+        return contest.enter(Permits.EXCHANGEABLE, Acquisition.FOREVER).orElseThrow();
     }
 
     @Override
     public Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException {
-        return contest.enter(ByteString.EMPTY, Locks.nanosOf(timeout)).map(Hold.class::cast);
+        return contest.enter(Permits.EXCHANGEABLE, Locks.nanosOf(timeout)).map(Hold.class::cast);
     }
 
     @Override
     public CompletableFuture<Hold> acquireAsync() {
-        return contest.enterAsync(ByteString.EMPTY);
+        return contest.enterAsync(Permits.EXCHANGEABLE);
     }
 
     @Override
     public CompletableFuture<Optional<Hold>> tryAcquireAsync(Duration timeout) {
-        return contest.enterAsync(ByteString.EMPTY, timeout);
+        return contest.enterAsync(Permits.EXCHANGEABLE, timeout);
     }
 
     @Override

@@ -18,6 +18,11 @@ record Turns(Span holders, Span rivals) implements Admission {
     }
 
     @Override
+    public boolean admitsGroups() {
+        return !rivals.contains(holders.key());
+    }
+
+    @Override
     public CompletableFuture<Boolean> mayBeFree() {
         return CompletableFuture.completedFuture(true);
     }
@@ -31,7 +36,7 @@ record Turns(Span holders, Span rivals) implements Admission {
 
     @Override
     public boolean isFree(Result.Txn entered) {
-        long own = rivals.contains(holders.key()) ? 1 : 0;
+        long own = admitsGroups() ? 0 : 1;
         return entered.succeeded() && ((Result.Get) entered.results().get(1)).count() == own;
     }
 

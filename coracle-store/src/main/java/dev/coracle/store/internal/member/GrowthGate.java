@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps commands out of the log that a member's heap would not hold. Only the leader decides, and none of this is replicated.
  * Thread-safe.
  *
- * <p>Growth is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit. A write is <i>held back</i>,
- * and repeated by its client, while only the history or other writes under way take its room.
+ * <p>Growth is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit, except in the {@link
+ * LockRoom}. A write is <i>held back</i>, and repeated by its client, while only the history or other writes under way take its room.
  */
 final class GrowthGate {
     /** The cost of what may be written before a member has been asked for its heap. */
@@ -25,6 +25,7 @@ final class GrowthGate {
     private static final long HUGE_BYTES = 24 << 20;
 
     private final EarlierStates earlier;
+    private final LockRoom lockRoom = new LockRoom();
     private volatile BooleanSupplier leads = () -> false;
 
     /** False while a member that has just started applies its log, and so sees a smaller store than there is. */
@@ -91,7 +92,8 @@ final class GrowthGate {
             throw Refusal.STARTING.exception();
         }
         requireRoomForItself(cost, state);
-        State.Growth growth = tightest.freeBytes(state) <= 0 ? growthBy(request, state) : State.Growth.NONE;
+        boolean fits = lockRoom.admits(request, tightest, state) || tightest.freeBytes(state) > 0;
+        State.Growth growth = fits ? State.Growth.NONE : growthBy(request, state);
         if (growth == State.Growth.NET) {
             throw Refusal.FULL.exception(Fullness.ofHeap(tightest, state));
         }
@@ -146,7 +148,8 @@ final class GrowthGate {
     }
 
     /** Called when the state shows a command. */
-    synchronized void applied(Request request) {
+    synchronized void applied(Request request, State before, State after) {
+        lockRoom.applied(request, before, after);
         if (pending > 0) {
             pending = Math.max(0, pending - WriteCost.of(request));
         }

@@ -29,7 +29,7 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     private static final long DELETION_BYTES = 136;
 
     /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
-    private static final long SMALL_BYTES = 16 << 10;
+    static final long SMALL_BYTES = 16 << 10;
 
     HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
         this(member, heap, sessionBytes, alone, false);
@@ -60,6 +60,11 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     /** How much of that others may have taken before a write of this {@link WriteCost} must wait. */
     long roomBeside(long cost, State state) {
         return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
+    }
+
+    /** What locks may add above the limit. It comes out of the reserve. */
+    long lockRoomBytes() {
+        return ownBytes() / 128;
     }
 
     /** Watches need some history, even if the store is too large for the heap. */

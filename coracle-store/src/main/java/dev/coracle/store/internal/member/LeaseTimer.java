@@ -1,13 +1,12 @@
 package dev.coracle.store.internal.member;
 
-import com.google.protobuf.ByteString;
 import dev.coracle.node.Clock;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.internal.model.LeaseState;
+import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -72,7 +71,7 @@ final class LeaseTimer {
             seenRevision = state.revision();
             for (Event event : state.history().eventsAt(seenRevision)) {
                 KeyValue entry = event.entry();
-                if (entry.lease() != 0 && isQueueKey(entry.key(), entry.lease())) {
+                if (entry.lease() != 0 && Names.isQueueKey(entry.key(), entry.lease())) {
                     prefer(entry.lease());
                 }
             }
@@ -85,18 +84,10 @@ final class LeaseTimer {
         byDue.values().forEach(NavigableSet::clear);
         state.leases().forEach((id, lease) -> {
             note(id, lease);
-            if (lease.keys().stream().anyMatch(key -> isQueueKey(key, id))) {
+            if (lease.keys().stream().anyMatch(key -> Names.isQueueKey(key, id))) {
                 prefer(id);
             }
         });
-    }
-
-    /** Java's locks and those of etcd's clients have keys whose last part begins with their lease in hex. */
-    private static boolean isQueueKey(ByteString key, long lease) {
-        String hex = "/" + Long.toString(lease, 16);
-        // Java's keys go on with a dash and a number.
-        int from = Math.max(0, key.size() - hex.length() - 20);
-        return key.substring(from).toString(StandardCharsets.ISO_8859_1).contains(hex);
     }
 
     private synchronized void note(long id, @Nullable LeaseState lease) {

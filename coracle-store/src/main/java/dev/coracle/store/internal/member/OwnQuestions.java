@@ -43,7 +43,7 @@ final class OwnQuestions {
     /** Written by the ticker, under {@link #polls}. */
     private volatile boolean behind;
 
-    /** Whether a read has run out of patience since the last probe began. */
+    /** Whether a read has run out of patience, or {@link #isBehind} was called, since the last probe began. */
     private volatile boolean doubted;
 
     /** Confined to the ticker. */
@@ -114,6 +114,12 @@ final class OwnQuestions {
                 ? answer
                 : answer.whenCompleteAsync(
                         (reply, failure) -> {}, world.threads().dependents());
+    }
+
+    /** The result of the last probe. It also asks for the next one. */
+    boolean isBehind() {
+        doubted = true;
+        return behind;
     }
 
     /** Finds out whether the member keeps up, while that matters. */

@@ -166,7 +166,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
                     after.liveBytes() == before.liveBytes() && after.limits().equals(before.limits());
         }
         state = after;
-        gate.applied(request);
+        gate.applied(request, before, after);
         return transition.reply();
     }
 

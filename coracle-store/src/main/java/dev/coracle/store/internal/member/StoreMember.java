@@ -6,6 +6,7 @@ import dev.coracle.World;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -67,6 +68,16 @@ public final class StoreMember implements Cluster {
 
     public StoreMachine machine() {
         return machine;
+    }
+
+    /** Whether this member does not apply what its leader commits. That is only checked while somebody keeps asking. */
+    public boolean isBehind() {
+        return ownQuestions.isBehind();
+    }
+
+    /** How long a lease still lasts, as far as this member has seen. */
+    public Duration remaining(LeaseState lease) {
+        return machine.leases().remaining(lease);
     }
 
     private void tick() {

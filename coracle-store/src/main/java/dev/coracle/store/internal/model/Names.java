@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.model;
 
 import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Objects;
 
@@ -13,6 +14,8 @@ public final class Names {
     public static final String SEMAPHORES = "semaphore:";
     public static final String WAITING = "wait/";
     public static final String HELD = "held/";
+    public static final String PROCESSES = "coracle:process:";
+    public static final String SHEDLOCK = "shedlock:";
 
     private static final int MAX_NAME_CHARS = 1024;
     private static final int MAX_QUOTED_BYTES = 100;
@@ -52,6 +55,14 @@ public final class Names {
     public static String unescape(String escaped) {
         String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
         return escapePrefix(name).equals(escaped) ? name : escaped;
+    }
+
+    /** Java's locks and those of etcd's clients have keys whose last part begins with their lease in hex. */
+    public static boolean isQueueKey(ByteString key, long lease) {
+        String hex = "/" + Long.toString(lease, 16);
+        // Java's keys go on with a dash and a number.
+        int from = Math.max(0, key.size() - hex.length() - 20);
+        return key.substring(from).toString(StandardCharsets.ISO_8859_1).contains(hex);
     }
 
     /** The beginning of a key or a value for a message, in printable ASCII. */

@@ -306,5 +306,5 @@ public final class OpFormat {
     }
 
     /** Stands for an operation that is missing or unknown. It is refused for its empty key. */
-    private static final Op NO_OPERATION = Op.get(Span.of(ByteString.EMPTY));
+    public static final Op NO_OPERATION = Op.get(Span.of(ByteString.EMPTY));
 }

@@ -16,6 +16,7 @@ import dev.coracle.store.internal.client.Refusal;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +102,10 @@ class GrowthGateTest {
                 write(put(0, 11_000)),
                 write(new Op.Add(ByteString.copyFromUtf8("n"), 1)),
                 write(Op.all(put(-1, 0))),
-                new Request.Grant(0, 1000))) {
+                write(put(-1, 0).withLease(LEASE)),
+                write(queueKey(1), put(-1, 0)),
+                write(Op.put(queueKey(1).key(), ByteString.copyFrom(new byte[10_000]))
+                        .withLease(LEASE)))) {
             assertThatThrownBy(() -> run(growth))
                     .hasMessageStartingWith(Refusal.FULL.words())
                     .hasMessageContainingAll("node 2", "8388608 bytes", "-Xmx");
@@ -115,6 +119,36 @@ class GrowthGateTest {
         run(write(Op.delete(Span.prefix("k2"))));
         assertThat(machine.capacity().growthRefused()).isFalse();
         run(write(put(-2, 0)));
+    }
+
+    private static Op.Put queueKey(int number) {
+        return Op.put("billing/" + Long.toHexString(LEASE) + "-" + number, "").withLease(LEASE);
+    }
+
+    @Test
+    void locksHaveABoundedRoomAlsoInAStoreThatBeginsFarAboveTheLimit() {
+        for (int i = 0; i < 400; i++) {
+            apply(write(put(i, 10_000)));
+        }
+        run(new Request.Compact(machine.state().revision()));
+        assertThatThrownBy(() -> run(write(put(-1, 0)))).hasMessageStartingWith(Refusal.FULL.words());
+        // A write that an earlier leader has admitted takes none of the room.
+        apply(write(put(-2, 100_000)));
+        run(new Request.Compact(machine.state().revision()));
+        long before = machine.state().live().atMost();
+
+        run(new Request.Grant(0, 1000));
+        run(write(Op.put("coracle:process:1", "worker").withLease(LEASE), queueKey(0)));
+        run(write(Op.put("shedlock:job", "").withTtl(Duration.ofMinutes(1))));
+        assertThatThrownBy(() -> IntStream.range(1, 10_000).forEach(i -> run(write(queueKey(i)))))
+                .hasMessageStartingWith(Refusal.FULL.words());
+        assertThat(machine.state().live().atMost() - before)
+                .isBetween(SMALL.lockRoomBytes(), SMALL.lockRoomBytes() + 1000);
+        assertThatThrownBy(() -> run(new Request.Grant(0, 1000))).hasMessageStartingWith(Refusal.FULL.words());
+
+        run(write(Op.delete(Span.prefix("billing/"))));
+        run(write(queueKey(1)));
+        assertThat(machine.capacity().growthRefused()).isTrue();
     }
 
     @Test

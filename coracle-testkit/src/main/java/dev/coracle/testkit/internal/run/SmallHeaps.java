@@ -204,7 +204,8 @@ final class SmallHeaps {
         // Concurrent writes may exceed the size limit by the leader's budget for pending writes, plus one last write.
         // The budget is 2/7 of the limit (2/32 versus 7/32 of the heap). Divide by 3, because each write counts against
         // the budget with three times its size.
-        long slack = limitBytes / 7 * 2 / 3 + LARGEST_WRITE_BYTES;
+        // Locks may then add 1/128 of the heap, and the same budget for those that are pending.
+        long slack = 2 * (limitBytes / 7 * 2 / 3) + limitBytes / 28 + LARGEST_WRITE_BYTES;
         // A recovered cluster first replays commands that the old cluster accepted, and takes no new ones meanwhile.
         boolean takesWrites =
                 cluster.leader() >= 0 && stores.machine(cluster.leader()).isReady();
