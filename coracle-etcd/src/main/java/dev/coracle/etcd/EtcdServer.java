@@ -54,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EtcdServer implements AutoCloseable {
     private static final int READER_THREADS = 2;
+    private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
+    private static final Duration MAX_PROGRESS_INTERVAL = Duration.ofDays(365);
 
     /** Collects the settings of a server. */
     public static final class Builder {
@@ -62,6 +64,7 @@ public final class EtcdServer implements AutoCloseable {
         private @Nullable ServerCredentials tls;
         private @Nullable Supplier<String> metrics;
         private boolean allowMoveLeader;
+        private Duration progressInterval = Duration.ofSeconds(5);
         private Limits limits = Limits.defaults();
         private Duration tick = Duration.ofSeconds(1);
         private Runnable beforeStep = () -> {};
@@ -115,6 +118,21 @@ public final class EtcdServer implements AutoCloseable {
         /** Whether {@code MoveLeader} is served, with which every client can choose the leader. By default it is not. */
         public Builder allowMoveLeader(boolean allowed) {
             allowMoveLeader = allowed;
+            return this;
+        }
+
+        /**
+         * How often a watch that has asked for {@code progress_notify} is told the newest revision while it has no events. By default
+         * every 5 s.
+         *
+         * @throws IllegalArgumentException unless it is from 100 ms to 365 days
+         */
+        public Builder watchProgressNotifyInterval(Duration interval) {
+            if (interval.compareTo(MIN_PROGRESS_INTERVAL) < 0 || interval.compareTo(MAX_PROGRESS_INTERVAL) > 0) {
+                throw new IllegalArgumentException(
+                        "watchProgressNotifyInterval: " + interval + " must be from 100 ms to 365 days");
+            }
+            progressInterval = interval;
             return this;
         }
 
@@ -177,7 +195,7 @@ public final class EtcdServer implements AutoCloseable {
     private EtcdServer(Store store, Limits limits, Runnable beforeStep) {
         backend = new Backend(store, readers);
         ports = new ClientPorts(limits);
-        methods = new Methods(limits, () -> backend.raft().leader().isPresent(), beforeStep);
+        methods = new Methods(limits, () -> backend.raft().leader().isPresent(), backend::isBehind, beforeStep);
     }
 
     /**
@@ -224,7 +242,10 @@ public final class EtcdServer implements AutoCloseable {
 
     private void addServices(Builder settings, Advertiser advertiser) {
         Limits limits = settings.limits;
-        methods.stream("etcdserverpb.Watch/Watch", call -> new WatchStream(backend, call, limits.responseBytes()));
+        Duration progressInterval = settings.progressInterval;
+        methods.stream(
+                "etcdserverpb.Watch/Watch",
+                call -> new WatchStream(backend, call, limits.responseBytes(), progressInterval));
         new KvService(backend, limits.responseBytes()).addTo(methods);
         new LeaseService(backend).addTo(methods);
         new LockService(backend).addTo(methods);

@@ -105,9 +105,6 @@ class EtcdServerTest extends Served {
 
     @Test
     void callsThatAreNotServedNameTheAlternative() {
-        assertThat(client.failure("etcdserverpb.KV/RangeStream"))
-                .startsWith("UNIMPLEMENTED")
-                .contains("use Range");
         assertThat(client.failure("etcdserverpb.Auth/UserAdd"))
                 .startsWith("UNIMPLEMENTED")
                 .contains("certificates");

@@ -88,11 +88,46 @@ class GatewayTest extends Served {
             /v3/kv/put                | key=a                      | 400 | not valid JSON
             /v3/kv/txn                | {'success':[[]]}           | 400 | success[0] must be an object
             /v3/kv/txn                | {'compare':[{'target':'mod'}]} | 400 | one of [VERSION, CREATE, MOD, VALUE, LEASE], not mod
+            /v3/kv/txn                | {'failure':[{'request_pu':{}}]} | 400 | etcdserver: key not found
+            /v3/kv/txn                | {'failure':[{'request_range':{}}]} | 400 | key is not provided
             /v3/watch                 | ``                         | 400 | not valid JSON
             """)
     void answers(String path, String body, int status, String part) throws IOException {
         RawHttp.Answer answer = http().post(path, body, "Content-Type: application/x-www-form-urlencoded");
         assertThat(answer.toString()).startsWith(status + " {").contains(part);
+    }
+
+    @Test
+    void aTimeoutEndsAWaitAndAStream() throws Exception {
+        client.call(RawClient.LOCK, 1, "t", 2, grant());
+        RawHttp http = http();
+        assertThat(http.post("/v3/lock/lock", "{'name':'dA=='}", "Grpc-Timeout: 50m")
+                        .toString())
+                .startsWith("504 {\"code\":4,\"message\":\"context deadline exceeded\"");
+        Members.until(() -> count("t") == 1);
+        assertThat(http.post(RANGE, "{'key':'dA=='}", "Grpc-Timeout: 999999999999H")
+                        .status())
+                .isEqualTo(200);
+        assertThat(http().post(RANGE, "{}", "Grpc-Timeout: 5s").toString())
+                .startsWith("400")
+                .contains("invalid grpc-timeout: 5s");
+
+        RawHttp.Answer watch = http.post(WATCH, "{'create_request':{'key':'dA=='}}", "Grpc-Timeout: 300m");
+        // On a slow machine, the time may be up before the watch is created.
+        assertThat(watch.status() == 200 ? http.chunk() + http.chunk() : watch.body())
+                .contains("context deadline exceeded");
+    }
+
+    @Test
+    void aBodyIsUtf8WithOrWithoutAByteOrderMark() throws IOException {
+        // The client sends each character as one byte.
+        assertThat(http().post(RANGE, "\u00ef\u00bb\u00bf{'key':'YQ=='}").status())
+                .isEqualTo(200);
+        assertThat(http().post(RANGE, "{'key':'\u00c3\u00a4'}")
+                        .json()
+                        .get("message")
+                        .getAsString())
+                .endsWith("not \u00e4");
     }
 
     @Test

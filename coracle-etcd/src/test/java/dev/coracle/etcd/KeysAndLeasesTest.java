@@ -148,4 +148,15 @@ class KeysAndLeasesTest extends Served {
         }
         assertThat(renewals.end()).startsWith("OK");
     }
+
+    @Test
+    void leasesAreListedByTheTimeThatTheyHaveLeft() {
+        client.call(RawClient.GRANT, 1, 9000, 2, 7001);
+        client.call(RawClient.GRANT, 1, 1000, 2, 7002);
+        client.call(RawClient.GRANT, 1, 5000, 2, 7003);
+
+        assertThat(client.call("etcdserverpb.Lease/LeaseLeases").messages(2))
+                .map(lease -> lease.number(1))
+                .containsSubsequence(7002L, 7003L, 7001L);
+    }
 }

@@ -6,9 +6,11 @@ import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.store.StoreLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -116,7 +118,7 @@ class WatchTest extends Served {
 
     @Test
     void anIdleWatchIsNotifiedOfProgressIfItAsks() throws Exception {
-        serve(settings -> settings.tick(Duration.ofMillis(5)));
+        serve(settings -> settings.tick(Duration.ofHours(1)).watchProgressNotifyInterval(Duration.ofMillis(100)));
         RawClient.Exchange stream = watch(1, "idle", 4, true, 7, 3);
         long revision = put("other", "");
         Members.until(() -> {
@@ -179,5 +181,20 @@ class WatchTest extends Served {
             assertThat(events(quick, 1)).hasSize(1);
         }
         assertThat(events(slow, 200)).map(WatchTest::revisionOf).isEqualTo(revisions);
+    }
+
+    @Test
+    void aWatchResumesFromTheRevisionThatItIsToldWhileAFullHistoryMovesOn() {
+        long first = put("busy", "");
+        store.setLimits(new StoreLimits(StoreLimits.DEFAULTS.liveBytes(), 40_000));
+        try {
+            IntStream.range(0, 80).forEach(i -> put("busy", ""));
+            long told = watch(1, "busy", 3, first).next().number(5);
+            IntStream.range(0, 5).forEach(i -> put("busy", ""));
+
+            assertThat(revisionOf(events(watch(1, "busy", 3, told), 1).get(0))).isEqualTo(told);
+        } finally {
+            store.setLimits(StoreLimits.DEFAULTS);
+        }
     }
 }

@@ -18,9 +18,11 @@ import dev.coracle.store.internal.member.ChangeFeed;
 import dev.coracle.store.internal.member.HostedCluster;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -115,6 +117,15 @@ public final class Backend {
         return machine.isReady()
                 ? raft.read(Consistency.LINEARIZABLE, unused -> machine.state(), requests.timeout())
                 : requests.ask(new Request.Status()).thenApply(unused -> machine.state());
+    }
+
+    /** See {@link StoreMember#isBehind}. */
+    public boolean isBehind() {
+        return member.isBehind();
+    }
+
+    public Duration remaining(LeaseState lease) {
+        return member.remaining(lease);
     }
 
     /** Whether the store refuses to grow, because of its limit or of a member's heap. */

@@ -6,11 +6,14 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,8 @@ public final class Call implements Executor {
 
     /** Whether a step may have been lost, so that the call's futures may never complete. */
     private volatile boolean broken;
+
+    private volatile boolean followsState;
 
     private boolean begun;
     private boolean closed;
@@ -87,6 +92,13 @@ public final class Call implements Executor {
         } catch (RuntimeException | Error e) {
             failLater(e);
         }
+    }
+
+    /** Runs a task at intervals, until the call is over. If it throws, the call fails. */
+    public void repeat(Runnable task, Duration interval) {
+        long nanos = interval.toNanos();
+        Future<?> timer = loop.scheduleWithFixedDelay(() -> guard(task), nanos, nanos, TimeUnit.NANOSECONDS);
+        whenEnded(() -> timer.cancel(false));
     }
 
     /** Runs a task now. If it throws, the call fails. */
@@ -135,6 +147,18 @@ public final class Call implements Executor {
     /** Declares that a unary call changes nothing, so that it may run again if its response has to wait for room. */
     public void allowRepetition() {
         repeatable = true;
+    }
+
+    /** Declares that the call's client waits for changes of this member's state, and must leave if they stop coming. */
+    public void followState() {
+        followsState = true;
+    }
+
+    /** Thread-safe. */
+    void endIfFollowing() {
+        if (followsState) {
+            execute(() -> close(Errors.BEHIND));
+        }
     }
 
     boolean isRepeatable() {

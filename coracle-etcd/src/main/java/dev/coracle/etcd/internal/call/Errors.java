@@ -26,6 +26,11 @@ public final class Errors {
     public static final Status NOT_LEADER = etcd(Status.FAILED_PRECONDITION, "not leader");
     public static final Status BAD_TRANSFEREE = etcd(Status.FAILED_PRECONDITION, "bad leader transferee");
 
+    public static final Status NO_REQUEST =
+            Status.INVALID_ARGUMENT.withDescription("request: it is missing; send one message");
+    static final Status BEHIND =
+            Status.UNAVAILABLE.withDescription("this member does not keep up with its leader; use another member");
+
     private static final Status TIMED_OUT = etcd(Status.UNAVAILABLE, "request timed out");
     private static final Status NO_SPACE = etcd(Status.RESOURCE_EXHAUSTED, "mvcc: database space exceeded");
 

@@ -51,6 +51,9 @@ public final class Methods extends HandlerRegistry {
 
     private static final int SHORT_QUEUE_BYTES = 1 << 10;
 
+    /** For how many ticks the member may be behind before clients are sent to another. */
+    private static final int MAX_BEHIND_TICKS = 3;
+
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -58,6 +61,7 @@ public final class Methods extends HandlerRegistry {
     private final Map<String, ServerMethodDefinition<byte[], Response>> definitions = new HashMap<>();
     private final Connection.Capacity capacity;
     private final BooleanSupplier knowsLeader;
+    private final BooleanSupplier isBehind;
     private final Runnable beforeStep;
     private final Semaphore longQueues = new Semaphore(MAX_LONG_QUEUES);
 
@@ -66,8 +70,15 @@ public final class Methods extends HandlerRegistry {
 
     private volatile boolean stopped;
 
+    /**
+     * For how many ticks in a row the member has been behind. Its watches are silent then, so a client that kept its lease alive here
+     * would block a lock without ever seeing its turn. Written by {@link #tick}.
+     */
+    private volatile long behindTicks;
+
     /** @param beforeStep runs before each step of a call, so that tests can make it fail */
-    public Methods(Limits limits, BooleanSupplier knowsLeader, Runnable beforeStep) {
+    public Methods(Limits limits, BooleanSupplier knowsLeader, BooleanSupplier isBehind, Runnable beforeStep) {
+        this.isBehind = isBehind;
         this.knowsLeader = knowsLeader;
         this.beforeStep = beforeStep;
         capacity = new Connection.Capacity(limits);
@@ -122,6 +133,11 @@ public final class Methods extends HandlerRegistry {
     public void tick() {
         if (!stopped) {
             listeners.forEach(CallListener::maybeScheduleTick);
+            long ticks = isBehind.getAsBoolean() ? behindTicks + 1 : 0;
+            behindTicks = ticks;
+            if (ticks > MAX_BEHIND_TICKS) {
+                listeners.forEach(listener -> listener.call.endIfFollowing());
+            }
         }
     }
 
@@ -159,6 +175,9 @@ public final class Methods extends HandlerRegistry {
         boolean unary = method.unary;
         if (needsLeader && !knowsLeader.getAsBoolean()) {
             return refuse(grpc, Errors.NO_LEADER);
+        }
+        if (!unary && behindTicks > MAX_BEHIND_TICKS) {
+            return refuse(grpc, Errors.BEHIND);
         }
         Places.Share places = unary ? intake.connection().calls : intake.connection().streams;
         CallListener listener = method.factory.create(

@@ -17,6 +17,7 @@ final class StreamListener extends CallListener {
     StreamListener(Admitted admitted, Function<Call, StreamHandler> method, BooleanSupplier lacksLeader) {
         super(admitted);
         this.lacksLeader = lacksLeader;
+        call.followState();
         handler = method.apply(call);
     }
 

@@ -56,8 +56,7 @@ final class UnaryListener<T> extends CallListener {
     @Override
     public void onHalfClose() {
         if (request == null && !call.intake().isEvicted()) {
-            call.guard(() ->
-                    call.close(Status.INVALID_ARGUMENT.withDescription("request: it is missing; send one message")));
+            call.guard(() -> call.close(Errors.NO_REQUEST));
         }
     }
 

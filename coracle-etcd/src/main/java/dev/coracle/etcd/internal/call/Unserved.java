@@ -18,7 +18,6 @@ public final class Unserved {
             return "it has no users or roles; admit clients by their TLS certificates";
         }
         return switch (method) {
-            case "etcdserverpb.KV/RangeStream" -> "use Range with a limit, at one revision";
             case "etcdserverpb.Cluster/MemberAdd" -> "see 'coracle cluster add'";
             case "etcdserverpb.Cluster/MemberRemove" -> "use 'coracle cluster remove'";
             case "etcdserverpb.Cluster/MemberPromote" -> "use 'coracle cluster promote'";

@@ -25,6 +25,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One request of HTTP and its response, which the methods take for a call of gRPC. Confined to the connection's event loop. The
@@ -50,6 +52,7 @@ final class Exchange extends ServerCall<byte[], Response> {
     private Message responseType = Messages.EMPTY;
     private boolean streamed;
 
+    private @Nullable Future<?> deadline;
     private boolean omitsBody;
     private boolean received;
     private int wantedRequests;
@@ -74,6 +77,15 @@ final class Exchange extends ServerCall<byte[], Response> {
 
     void omitBody() {
         omitsBody = true;
+    }
+
+    /** Ends the call after a time, as if its client had canceled it. */
+    void endAfter(long nanos) {
+        deadline = context.executor()
+                .schedule(
+                        () -> close(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded")),
+                        nanos,
+                        TimeUnit.NANOSECONDS);
     }
 
     void serve(Methods methods, Methods.Method method, Message request, Message response, boolean needsLeader) {
@@ -112,6 +124,9 @@ final class Exchange extends ServerCall<byte[], Response> {
             closed = true;
             finished = true;
             timer.cancel(false);
+            if (deadline != null) {
+                deadline.cancel(false);
+            }
             body.drop();
             later(() -> listener.onComplete());
         }

@@ -15,11 +15,14 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AsciiString;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,25 @@ import org.jspecify.annotations.Nullable;
 public final class Gateway {
     /** How etcd's gateway is told what gRPC's clients say with {@code hasleader}. */
     private static final AsciiString HAS_LEADER = AsciiString.of("grpc-metadata-hasleader");
+
+    private static final AsciiString TIMEOUT = AsciiString.of("grpc-timeout");
+
+    /** A number, and one of the units below. */
+    private static final Pattern TIMEOUT_VALUE = Pattern.compile("(\\d{1,18})([HMSmun])");
+
+    private static final Map<String, TimeUnit> TIMEOUT_UNITS = Map.of(
+            "H",
+            TimeUnit.HOURS,
+            "M",
+            TimeUnit.MINUTES,
+            "S",
+            TimeUnit.SECONDS,
+            "m",
+            TimeUnit.MILLISECONDS,
+            "u",
+            TimeUnit.MICROSECONDS,
+            "n",
+            TimeUnit.NANOSECONDS);
 
     private static final AsciiString FETCH_SITE = AsciiString.of("sec-fetch-site");
 
@@ -114,12 +136,31 @@ public final class Gateway {
             exchange.close(Unserved.status(route.method()));
         } else if (length != null && Long.parseLong(length.toString()) > RequestBody.MAX_BYTES) {
             exchange.refuseSize();
-        } else {
+        } else if (maybeLimitTime(exchange, headers.apply(TIMEOUT))) {
             boolean needsLeader = AsciiString.contentEquals("true", headers.apply(HAS_LEADER));
             exchange.serve(methods, method, route.request(), route.response(), needsLeader);
             if (AsciiString.contentEqualsIgnoreCase("100-continue", headers.apply(HttpHeaderNames.EXPECT))) {
                 exchange.maybeAskForBody();
             }
         }
+    }
+
+    /** Returns false if the header is malformed, and the request has been refused. */
+    private static boolean maybeLimitTime(Exchange exchange, @Nullable CharSequence timeout) {
+        if (timeout == null || timeout.length() == 0) {
+            return true;
+        }
+        Matcher parts = TIMEOUT_VALUE.matcher(timeout);
+        if (!parts.matches()) {
+            exchange.close(Status.INVALID_ARGUMENT.withDescription("invalid grpc-timeout: " + timeout
+                    + "; give a whole number and one of the units H, M, S, m, u and n, as in 500m"));
+            return false;
+        }
+        long nanos = Objects.requireNonNull(TIMEOUT_UNITS.get(parts.group(2))).toNanos(Long.parseLong(parts.group(1)));
+        // In etcd, 0 means no limit.
+        if (nanos > 0) {
+            exchange.endAfter(nanos);
+        }
+        return true;
     }
 }

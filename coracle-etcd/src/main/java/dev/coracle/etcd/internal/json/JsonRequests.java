@@ -12,6 +12,8 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.Reader;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.BitSet;
 
@@ -27,6 +29,8 @@ public final class JsonRequests {
     private static final int MAX_ERROR_CHARS = 200;
     private static final int BUFFER_BYTES = 64;
 
+    private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
+
     private final Message type;
     private final byte[] body;
     private final int length;
@@ -36,6 +40,8 @@ public final class JsonRequests {
         this.type = type;
         this.body = body;
         this.length = length;
+        int mark = BYTE_ORDER_MARK.length;
+        position = Arrays.equals(body, 0, Math.min(mark, length), BYTE_ORDER_MARK, 0, mark) ? mark : 0;
     }
 
     /** Whether anything but white space is left. */
@@ -180,7 +186,11 @@ public final class JsonRequests {
     }
 
     private static StatusRuntimeException malformed(String rule) {
-        String shown = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
+        String cut = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
+        // The source has made a character of each byte. Only an escape gives a higher one.
+        String shown = cut.chars().allMatch(c -> c <= 0xff)
+                ? new String(cut.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
+                : cut;
         return Status.INVALID_ARGUMENT
                 .withDescription("the request is malformed: " + shown)
                 .asRuntimeException();

@@ -81,6 +81,7 @@ final class Contender {
     }
 
     CompletableFuture<Won> run() {
+        call.followState();
         CompletableFuture<Enqueued> enqueued = writes.run(
                 request.name(),
                 () -> call.isOpen() ? lease().thenCompose(this::enqueue) : CompletableFuture.failedFuture(canceled()));

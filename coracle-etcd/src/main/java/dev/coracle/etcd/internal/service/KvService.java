@@ -41,6 +41,7 @@ public final class KvService {
 
     public void addTo(Methods methods) {
         methods.unary(NAME + "Range", KvRequest::parseRange, this::single);
+        methods.stream(NAME + "RangeStream", call -> new RangeStream(backend, call));
         methods.unary(NAME + "Put", KvRequest::parsePut, this::single);
         methods.unary(NAME + "DeleteRange", KvRequest::parseDelete, this::single);
         methods.unary(NAME + "Txn", KvRequest::parseTxn, (request, call) -> run(request, call, this::respond));

@@ -10,6 +10,9 @@ import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -81,8 +84,17 @@ public final class LeaseService {
         call.allowRepetition();
         return backend.latestState()
                 .thenApplyAsync(
-                        state -> backend.header(state.revision())
-                                .with(Responses.leases(state.leases().keySet())),
+                        state -> backend.header(state.revision()).with(Responses.leases(byRemainingTime(state))),
                         backend.readers());
+    }
+
+    /** The ids of the leases, as etcd orders them. */
+    private List<Long> byRemainingTime(State state) {
+        // The clock is read once for each, so that the order does not change during the sort.
+        return state.leases().values().stream()
+                .map(lease -> Map.entry(lease.id(), backend.remaining(lease)))
+                .sorted(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 }

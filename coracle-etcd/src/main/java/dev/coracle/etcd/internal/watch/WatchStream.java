@@ -11,6 +11,7 @@ import dev.coracle.etcd.internal.wire.Parsers;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.etcd.internal.wire.WatchRequest;
 import dev.coracle.store.internal.model.State;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -25,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * memory and delays nobody. The watches outlive the client's half-close.
  */
 public final class WatchStream implements StreamHandler {
-    private static final int PROGRESS_TICKS = 5;
-
     /** How many pages are read before the event loop turns to other work. */
     private static final int PAGES_PER_PASS = 64;
 
@@ -36,6 +35,7 @@ public final class WatchStream implements StreamHandler {
     private final Call call;
     private final Places.Share places;
     private final long maxResponseBytes;
+    private final Duration progressInterval;
     private final Map<Long, Watcher> watchers = new HashMap<>();
 
     /** The watches that may have events to read, in the order of their turns. */
@@ -47,16 +47,17 @@ public final class WatchStream implements StreamHandler {
     private @Nullable WatchRequest request;
     private boolean passScheduled;
     private long nextId;
-    private int ticks;
+    private boolean timerStarted;
     private boolean progressRequested;
 
     /** Whether the first due watch is between two fragments. Clients join them only if nothing else comes in between. */
     private boolean fragmenting;
 
-    public WatchStream(Backend backend, Call call, long maxResponseBytes) {
+    public WatchStream(Backend backend, Call call, long maxResponseBytes, Duration progressInterval) {
         this.backend = backend;
         this.call = call;
         this.maxResponseBytes = maxResponseBytes;
+        this.progressInterval = progressInterval;
         places = call.connection().watches();
         call.whenEnded(() -> List.copyOf(watchers.values()).forEach(this::remove));
     }
@@ -80,7 +81,11 @@ public final class WatchStream implements StreamHandler {
         if (fragmenting) {
             // The rest of the revision stays in memory, also after a compaction.
             call.resetIfStalled();
-        } else if (++ticks % PROGRESS_TICKS == 0 && flush()) {
+        }
+    }
+
+    private void notifyIdleWatchers() {
+        if (!fragmenting && flush()) {
             State state = backend.feed().state();
             for (Watcher watcher : watchers.values()) {
                 if (watcher.endPeriod(state)) {
@@ -190,6 +195,10 @@ public final class WatchStream implements StreamHandler {
         Watcher watcher = new Watcher(id, options, cursor);
         watchers.put(id, watcher);
         due.add(watcher);
+        if (options.notifiesProgress() && !timerStarted) {
+            timerStarted = true;
+            call.repeat(this::notifyIdleWatchers, progressInterval);
+        }
         return Responses.watchCreated(id);
     }
 

@@ -66,8 +66,11 @@ final class Watcher {
             return collect(List.of(unfinished.rest), unfinished.oldest, unfinished.next, maxBytes);
         }
         Cursor.Page page = cursor.read(state);
+        // Clients resume from the revision that they are told, and a full history loses its oldest one at the next
+        // write.
         return page == null
-                ? new End(Responses.watchCanceled(id, state.history().oldest()))
+                ? new End(Responses.watchCanceled(
+                        id, state.history().firstLasting(state.limits().historyBytes())))
                 : collect(page.revisions(), page.history().oldest(), page.next(), maxBytes);
     }
 

@@ -6,7 +6,11 @@ import dev.coracle.codec.Presence;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.store.Op;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.Validation;
 import dev.coracle.store.internal.wire.OpFormat;
+import java.util.stream.Stream;
 
 /**
  * A request for keys. A single operation is a transaction of one.
@@ -56,8 +60,30 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
 
     public static KvRequest parseTxn(byte[] bytes) throws CodecException {
         Op.Txn txn = OpFormat.TXN.decode(bytes);
+        if (lacksOperation(txn)) {
+            throw refusalOfMissingOperation(txn);
+        }
         // Unlike in etcd, conditions alone are linearizable: nobody has asked for less.
         boolean hasOperations = !txn.success().isEmpty() || !txn.failure().isEmpty();
         return new KvRequest(txn, hasOperations && ALL_SERIALIZABLE.decode(bytes));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // A real read of the empty key is equal to it.
+    private static boolean lacksOperation(Op op) {
+        return op instanceof Op.Txn txn
+                ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvRequest::lacksOperation)
+                : op == OpFormat.NO_OPERATION;
+    }
+
+    /** Other faults come first, such as a nesting so deep that its operations were not read. */
+    private static StoreException refusalOfMissingOperation(Op.Txn txn) {
+        try {
+            Validation.check(new Request.Write(txn));
+        } catch (StoreException refusal) {
+            if (refusal.kind() != StoreException.Kind.EMPTY_KEY) {
+                return refusal;
+            }
+        }
+        return new StoreException(StoreException.Kind.KEY_NOT_FOUND, "operation: it is of no known kind");
     }
 }

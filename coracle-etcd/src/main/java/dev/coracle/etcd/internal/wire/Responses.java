@@ -32,6 +32,19 @@ public final class Responses {
         return out -> ResultFormat.writeBody(result, out);
     }
 
+    /** A whole response of {@code RangeStream} before the last. It has only entries. */
+    public static Response chunk(List<KeyValue> entries) {
+        return Response.of(out -> out.message(1, Body.CODEC, result(new Result.Get(0, entries, 0, false))));
+    }
+
+    /** The last response of {@code RangeStream}. */
+    public static Response lastChunk(Header header, Result.Get rest) {
+        return Response.of(out -> out.message(1, Body.CODEC, range -> {
+            range.message(1, Body.CODEC, header);
+            ResultFormat.writeBody(rest, range);
+        }));
+    }
+
     /** The response to a grant or a renewal. */
     public static Body lease(long id, long ttlSeconds) {
         return out -> {

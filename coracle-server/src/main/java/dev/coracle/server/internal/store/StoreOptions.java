@@ -1,6 +1,7 @@
 package dev.coracle.server.internal.store;
 
 import dev.coracle.TlsFiles;
+import dev.coracle.commands.DurationConverter;
 import dev.coracle.commands.SizeConverter;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.node.transport.HostPort;
@@ -12,8 +13,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,6 +25,7 @@ public final class StoreOptions extends MemberOptions {
     private static final String ADVERTISE = "--advertise-client-urls";
     private static final String NO_CLIENT_CERTS = "--no-client-cert-auth";
     private static final String MOVE_LEADER = "--allow-move-leader";
+    private static final String PROGRESS = "--watch-progress-notify-interval";
 
     /** A lease, the key that names its process, and the key in the lock's queue, with room for their names. */
     private static final int LOCK_BYTES = 1024;
@@ -59,6 +62,14 @@ public final class StoreOptions extends MemberOptions {
             names = MOVE_LEADER,
             description = "Lets every client of etcd's API choose the leader, as with etcdctl move-leader.")
     private boolean allowsMoveLeader;
+
+    @Option(
+            names = PROGRESS,
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description =
+                    "How often an idle watch of etcd's API is told the newest revision, if it asks for that; default: 5s.")
+    private @Nullable Duration progressInterval;
 
     @Option(
             names = "--max-state-bytes",
@@ -100,15 +111,19 @@ public final class StoreOptions extends MemberOptions {
                     "--client-cacert: has no effect with " + NO_CLIENT_CERTS + "; remove one of them");
         }
         if (listenUrls.isEmpty()) {
-            if (!advertisedUrls.isEmpty() || allowsMoveLeader) {
-                throw new IllegalArgumentException(
-                        (allowsMoveLeader ? MOVE_LEADER : ADVERTISE) + ": has no effect without " + LISTEN);
+            if (!advertisedUrls.isEmpty() || allowsMoveLeader || progressInterval != null) {
+                String option = allowsMoveLeader ? MOVE_LEADER : progressInterval != null ? PROGRESS : ADVERTISE;
+                throw new IllegalArgumentException(option + ": has no effect without " + LISTEN);
             }
             return null;
         }
-        EtcdServer.Builder server =
-                named(LISTEN, listenUrls, EtcdServer::builder).allowMoveLeader(allowsMoveLeader);
-        named(ADVERTISE, advertisedUrls, server::advertise);
+        EtcdServer.Builder server = named(LISTEN, () -> EtcdServer.builder(listenUrls.toArray(String[]::new)))
+                .allowMoveLeader(allowsMoveLeader);
+        named(ADVERTISE, () -> server.advertise(advertisedUrls.toArray(String[]::new)));
+        Duration interval = progressInterval;
+        if (interval != null) {
+            named(PROGRESS, () -> server.watchProgressNotifyInterval(interval));
+        }
         if (noClientCertificates) {
             server.tlsWithoutClientCertificates(clientTls());
         } else if (encrypted) {
@@ -120,10 +135,9 @@ public final class StoreOptions extends MemberOptions {
         return server;
     }
 
-    private static EtcdServer.Builder named(
-            String option, List<String> urls, Function<String[], EtcdServer.Builder> setter) {
+    private static EtcdServer.Builder named(String option, Supplier<EtcdServer.Builder> setter) {
         try {
-            return setter.apply(urls.toArray(String[]::new));
+            return setter.get();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(String.valueOf(e.getMessage()).replaceFirst("^[^:]*", option), e);
         }

@@ -1,0 +1,101 @@
+package dev.coracle.etcd.internal.service;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.StreamHandler;
+import dev.coracle.etcd.internal.wire.KvRequest;
+import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.internal.model.Reader;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.wire.Wire;
+import io.grpc.Status;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a range in chunks, as fast as the client takes them. It keeps no state between two chunks, so a slow client costs no
+ * memory. As in etcd, the call fails if its revision is compacted meanwhile.
+ */
+final class RangeStream implements StreamHandler {
+    private final Backend backend;
+    private final Call call;
+
+    /** The read of what has not been sent. Null until the request has come, and this member has caught up. */
+    private Op.@Nullable Get rest;
+
+    private boolean requested;
+    private boolean chunkScheduled;
+    private long headerRevision;
+    private long sentEntries;
+
+    RangeStream(Backend backend, Call call) {
+        this.backend = backend;
+        this.call = call;
+    }
+
+    @Override
+    public void onRequest(byte[] bytes) throws CodecException {
+        requested = true;
+        KvRequest request = KvRequest.parseRange(bytes);
+        Wire.check(new Request.Read(request.txn()));
+        Op.Get get = (Op.Get) request.txn().success().get(0);
+        if (get.sort() != Op.Get.Sort.KEY || get.descending()) {
+            call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders"));
+        } else if (!get.created().equals(Op.Get.Bounds.NONE) || !get.modified().equals(Op.Get.Bounds.NONE)) {
+            call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters"));
+        } else {
+            call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
+                headerRevision = state.revision();
+                rest = get.revision() > 0 ? get : get.atRevision(headerRevision);
+                // The first chunk is read from this state, since a small history may have lost its revision a moment
+                // later.
+                maybeSendChunk(state);
+            });
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        if (!requested) {
+            call.close(Errors.NO_REQUEST);
+        }
+    }
+
+    @Override
+    public void onReady() {
+        if (!chunkScheduled) {
+            chunkScheduled = true;
+            call.execute(() -> {
+                chunkScheduled = false;
+                maybeSendChunk(backend.feed().state());
+            });
+        }
+    }
+
+    private void maybeSendChunk(State state) {
+        Op.Get get = rest;
+        if (get == null || !call.isReady()) {
+            return;
+        }
+        Result.Get page =
+                (Result.Get) Reader.paged().read(state, Op.all(get)).results().get(0);
+        List<KeyValue> entries = page.entries();
+        if (!page.more() || entries.size() == get.limit()) {
+            Result.Get last = new Result.Get(headerRevision, entries, sentEntries + page.count(), page.more());
+            if (call.maybeSend(Responses.lastChunk(backend.header(headerRevision), last))) {
+                call.close(Status.OK);
+            }
+        } else if (call.maybeSend(Responses.chunk(entries))) {
+            sentEntries += entries.size();
+            rest = get.withSpan(get.span().after(entries.get(entries.size() - 1).key()))
+                    .withLimit(Math.max(0, get.limit() - entries.size()));
+            onReady();
+        }
+    }
+}
