@@ -148,7 +148,19 @@ public final class StoppedHost implements AutoCloseable {
     /** The same in a simulated world, for example. */
     public static void restore(Path path, World world, Source... sources)
             throws StartException, IOException, StorageException {
-        HostRestore restore = new HostRestore(world);
+        restore(path, StoreRevisions.LARGE, world, sources);
+    }
+
+    /** The same for hosts with a store, with a choice of where its revisions go on. */
+    public static void restore(Path dataDirectory, StoreRevisions revisions, Source... sources)
+            throws StartException, IOException, StorageException {
+        restore(dataDirectory, revisions, World.real(), sources);
+    }
+
+    /** The same with all choices. */
+    public static void restore(Path path, StoreRevisions revisions, World world, Source... sources)
+            throws StartException, IOException, StorageException {
+        HostRestore restore = new HostRestore(world, revisions);
         for (Source source : sources) {
             source.addition.to(restore, world);
         }

@@ -4,6 +4,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.RestoredLog;
+import dev.coracle.internal.backup.SmallRevisions;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
@@ -168,6 +169,12 @@ public final class StoppedMember implements AutoCloseable {
         restore(backup, dataDirectory, null, World.real());
     }
 
+    /** The same for a store, with a choice of where its revisions go on. */
+    public static void restore(InputStream backup, Path dataDirectory, StoreRevisions revisions)
+            throws StartException, IOException, StorageException {
+        restore(backup, dataDirectory, revisions, null, World.real());
+    }
+
     /** The same for a member with another kind of log, see {@link RaftBuilder#logStore}. */
     public static void restore(InputStream backup, Path dataDirectory, LogStoreFactory logStore)
             throws StartException, IOException, StorageException {
@@ -176,6 +183,13 @@ public final class StoppedMember implements AutoCloseable {
 
     /** The same in a simulated world, for example. */
     public static void restore(InputStream backup, Path path, @Nullable LogStoreFactory logStore, World world)
+            throws StartException, IOException, StorageException {
+        restore(backup, path, StoreRevisions.LARGE, logStore, world);
+    }
+
+    /** The same with all choices. */
+    public static void restore(
+            InputStream backup, Path path, StoreRevisions revisions, @Nullable LogStoreFactory logStore, World world)
             throws StartException, IOException, StorageException {
         Backup.Reader reader = new Backup.Reader(backup);
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
@@ -191,7 +205,9 @@ public final class StoppedMember implements AutoCloseable {
                     .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 StoppedMember member = new StoppedMember(world, directory, file, snapshots, log);
-                member.commit(member.prepareChanges());
+                List<Entry> entries = member.prepareChanges();
+                member.maybeAddJump(entries, revisions, file.clusterId());
+                member.commit(entries);
             }
             // Last, since it ends the restore: until then no member starts here, and another restore may begin.
             directory.setAwaitsVote(false);
@@ -326,10 +342,39 @@ public final class StoppedMember implements AutoCloseable {
      * again.
      */
     public void beginNewCluster() throws StorageException {
+        beginCluster(prepareChanges(), newClusterId(world));
+    }
+
+    /**
+     * The same for a store, with a choice of where its revisions go on.
+     *
+     * @throws StartException if that choice is refused; nothing has changed then
+     */
+    public void beginNewCluster(StoreRevisions revisions) throws StartException, StorageException {
         List<Entry> entries = prepareChanges();
+        long clusterId = newClusterId(world);
+        try {
+            maybeAddJump(entries, revisions, clusterId);
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("read", directory.path(), e);
+        }
+        beginCluster(entries, clusterId);
+    }
+
+    private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)
+            throws StartException, IOException, StorageException {
+        if (revisions == StoreRevisions.SMALL) {
+            SmallRevisions small = new SmallRevisions(file.kind());
+            small.readSnapshot(snapshots, recovered.snapshot());
+            forEachEntry(small::readEntry);
+            entries.add(small.entryAfter(entries.get(entries.size() - 1).id(), clusterId, world.timeMillis()));
+        }
+    }
+
+    private void beginCluster(List<Entry> entries, long clusterId) throws StorageException {
         // A member that changed its cluster and not yet its log waits for a majority that cannot come; the other way
         // round it would lead in the old cluster.
-        directory.setClusterFile(file.inNewCluster(newClusterId(world)));
+        directory.setClusterFile(file.inNewCluster(clusterId));
         directory.setAwaitsVote(false);
         directory.setFounder(false);
         commit(entries);

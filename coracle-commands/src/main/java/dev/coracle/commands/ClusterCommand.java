@@ -5,6 +5,7 @@ import dev.coracle.HostClient;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.shared.HostContents;
@@ -242,6 +243,20 @@ public final class ClusterCommand implements Runnable {
         }
     }
 
+    /** The option that {@code restore} and {@code recover} share. */
+    static final class Revisions {
+        @Option(
+                names = "--small-revisions",
+                description =
+                        "Keeps a store's revisions below 10^14, for clients in Lua. Tokens fall if the store has ever run after a"
+                                + " restore or recovery without this option.")
+        private boolean small;
+
+        StoreRevisions chosen() {
+            return small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
+        }
+    }
+
     @Command(
             name = "restore",
             description = {
@@ -262,13 +277,14 @@ public final class ClusterCommand implements Runnable {
                             paramLabel = "DIR",
                             required = true,
                             description = "The member's data directory, missing or empty.")
-                    Path directory) {
+                    Path directory,
+            @Mixin Revisions revisions) {
         return Work.run(spec, () -> {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 if (isOfHosts(in)) {
-                    StoppedHost.restore(directory, StoppedHost.Source.host(in));
+                    StoppedHost.restore(directory, revisions.chosen(), StoppedHost.Source.host(in));
                 } else {
-                    StoppedMember.restore(in, directory);
+                    StoppedMember.restore(in, directory, revisions.chosen());
                 }
             } catch (NoSuchFileException e) {
                 throw new CommandFailedException("there is no file " + file);
@@ -307,14 +323,16 @@ public final class ClusterCommand implements Runnable {
             })
     int recover(
             @Parameters(paramLabel = "DIR", description = "The member's data directory.") Path directory,
-            @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes) {
+            @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
+            @Mixin Revisions revisions) {
         return Work.run(spec, () -> {
-            beginWith(directory, yes);
+            beginWith(directory, yes, revisions.chosen());
             return ExitCode.OK;
         });
     }
 
-    private void beginWith(Path directory, boolean yes) throws StartException, StorageException {
+    private void beginWith(Path directory, boolean yes, StoreRevisions revisions)
+            throws StartException, StorageException {
         PrintWriter out = spec.commandLine().getOut();
         try (StoppedMember survivor = StoppedMember.open(directory)) {
             String members =
@@ -333,7 +351,7 @@ public final class ClusterCommand implements Runnable {
                     what they have: set their directories aside, and let them join with empty ones.
                     """);
             Confirmation.require("This member leaves its cluster for good and begins another one.", directory, yes);
-            survivor.beginNewCluster();
+            survivor.beginNewCluster(revisions);
             out.println("done: start the member as ever, then let others join it");
         }
     }

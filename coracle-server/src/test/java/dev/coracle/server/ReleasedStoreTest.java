@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
 import dev.coracle.server.testing.Jvm;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Event;
@@ -91,7 +92,10 @@ class ReleasedStoreTest {
         expected.keySet().removeAll(HISTORY);
         for (String name : List.of("running", "stopped")) {
             try (InputStream backup = Files.newInputStream(folder.resolve(name + ".backup"))) {
-                StoppedMember.restore(backup, folder.resolve(name));
+                StoppedMember.restore(
+                        backup,
+                        folder.resolve(name),
+                        name.equals("running") ? StoreRevisions.LARGE : StoreRevisions.SMALL);
             }
             try (Store store = start(folder.resolve(name), "127.0.0.1:0")) {
                 assertThat(contents(store, false)).as(name).isEqualTo(expected);

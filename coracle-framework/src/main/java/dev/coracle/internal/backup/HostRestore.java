@@ -1,6 +1,7 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.StartException;
+import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
@@ -53,13 +54,15 @@ public final class HostRestore {
     private static final int SLACK_BYTES = 1 << 10;
 
     private final World world;
+    private final StoreRevisions revisions;
     private final Map<String, Declaration> declarations = new LinkedHashMap<>();
 
     /** The stream of each group, in the order of reading. Groups may share a stream. */
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
-    public HostRestore(World world) {
+    public HostRestore(World world, StoreRevisions revisions) {
         this.world = world;
+        this.revisions = revisions;
     }
 
     /** Adds the groups of a {@link HostBackup}, and reads its header. */
@@ -115,7 +118,7 @@ public final class HostRestore {
                     WalOptions.DEFAULTS, world.threads().heap().maxBytes());
             try (HostStorage files = new HostStorage(world.disk(), path, options)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
-                Writer writer = new Writer(world, path, files, root.housekeeping(), id);
+                Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
                 Backup.Reader reader = first;
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
                     GroupRow row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
@@ -146,6 +149,10 @@ public final class HostRestore {
         if (streams.isEmpty()) {
             throw refused("the backups hold no group");
         }
+        if (revisions == StoreRevisions.SMALL
+                && declarations.values().stream().noneMatch(declared -> isStore(declared.traits()))) {
+            throw SmallRevisions.notOfStore();
+        }
         for (Declaration declared : declarations.values()) {
             List<String> missing = new ArrayList<>(declared.groupNames());
             missing.removeAll(streams.keySet());
@@ -158,12 +165,17 @@ public final class HostRestore {
         }
     }
 
+    private static boolean isStore(GroupTraits traits) {
+        return traits.kind().equals(Kinds.STORE);
+    }
+
     private static StartException refused(String reason) {
         return new StartException(StartException.Kind.CONTRADICTION, reason);
     }
 
     /** Writes the logs of the host with an id, which is also its member id in each group. */
-    private record Writer(World world, Path path, HostStorage files, Agent housekeeping, long id) {
+    private record Writer(
+            World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes a group's replica, and returns the version that its backup requires. */
         Version restore(GroupRow row, Backup.Reader reader) throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();
@@ -172,8 +184,14 @@ public final class HostRestore {
             SnapshotStore snapshots =
                     CheckpointStore.forStreams(new Checkpoints(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
-            RestoredLog restored =
-                    RestoredLog.fill(reader, id, this::alone, snapshots, log, entry -> commit(log, entry));
+            SmallRevisions small =
+                    revisions == StoreRevisions.SMALL && isStore(traits) ? new SmallRevisions(traits.kind()) : null;
+            RestoredLog restored = RestoredLog.fill(reader, id, this::alone, snapshots, log, entry -> {
+                if (small != null) {
+                    small.readEntry(entry);
+                }
+                commit(log, entry);
+            });
             String kind = reader.head().kind();
             if (!Kinds.match(traits.kind(), kind)) {
                 throw refused("\"" + row.name() + "\": the backup is of " + Kinds.describe(kind) + ", but the type \""
@@ -184,7 +202,11 @@ public final class HostRestore {
                         "\"" + row.name() + "\": the backup is of a state machine on disk, but that of the type \""
                                 + traits.type() + "\" is on the heap");
             }
-            found(log, restored.last(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+            EntryId last = found(log, restored.last(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+            if (small != null) {
+                small.readSnapshot(snapshots, reader.head().snapshot());
+                commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
+            }
             return restored.required();
         }
 

@@ -3,6 +3,7 @@ package dev.coracle.testkit.internal.run;
 import dev.coracle.Raft;
 import dev.coracle.StartException;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
@@ -27,12 +28,12 @@ final class MemberScenarios extends FinalScenarios {
 
     @Override
     void rebuildFromBackup(int host) throws IOException, StartException, StorageException {
-        exerciseNewCluster(restoreBackup(host, () -> {}));
+        exerciseNewCluster(restoreBackup(host, StoreRevisions.LARGE, () -> {}));
     }
 
     @Override
     void rebuildFromSurvivor(int host) throws IOException, StartException, StorageException {
-        exerciseNewCluster(recoverFromSurvivor(host));
+        exerciseNewCluster(recoverFromSurvivor(host, StoreRevisions.LARGE));
     }
 
     /**
@@ -43,16 +44,16 @@ final class MemberScenarios extends FinalScenarios {
      *     the new cluster will lack
      * @return the host of the new cluster's only member; that member has not finished starting yet
      */
-    int replaceByOlderState(Runnable meanwhile) {
+    int replaceByOlderState(StoreRevisions revisions, Runnable meanwhile) {
         List<Integer> members = members();
         int first = withIntactDisk(members.get(random.nextInt(members.size())), members);
         try {
             if (random.nextBoolean()) {
-                first = restoreBackup(first, meanwhile);
+                first = restoreBackup(first, revisions, meanwhile);
             } else {
                 processes.crash(first);
                 meanwhile.run();
-                first = recoverFromSurvivor(first);
+                first = recoverFromSurvivor(first, revisions);
             }
         } catch (IOException | StartException | StorageException e) {
             throw unusable(e);
@@ -67,7 +68,8 @@ final class MemberScenarios extends FinalScenarios {
      * Takes a backup from the member on {@code host}, crashes all hosts, and restores the backup on a newly added host.
      * Returns the number that identifies the new host.
      */
-    private int restoreBackup(int host, Runnable meanwhile) throws IOException, StartException, StorageException {
+    private int restoreBackup(int host, StoreRevisions revisions, Runnable meanwhile)
+            throws IOException, StartException, StorageException {
         Raft<?, ?, ?> member = Objects.requireNonNull(cluster.member(host));
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         member.backup(backup);
@@ -79,11 +81,12 @@ final class MemberScenarios extends FinalScenarios {
         cluster.maintain(
                 first,
                 world -> StoppedMember.restore(
-                        new ByteArrayInputStream(backup.toByteArray()), MemberFiles.DIRECTORY, null, world));
+                        new ByteArrayInputStream(backup.toByteArray()), MemberFiles.DIRECTORY, revisions, null, world));
         return first;
     }
 
-    private int recoverFromSurvivor(int survivor) throws IOException, StartException, StorageException {
+    private int recoverFromSurvivor(int survivor, StoreRevisions revisions)
+            throws IOException, StartException, StorageException {
         Raft<?, ?, ?> running = cluster.member(survivor);
         if (running != null && !cluster.skips().isEmpty()) {
             // Some commands in the log throw when applied, and the members are configured to skip them. Take a
@@ -94,7 +97,7 @@ final class MemberScenarios extends FinalScenarios {
         processes.note("host " + survivor + ": begins a new cluster as the only survivor");
         cluster.maintain(survivor, world -> {
             try (StoppedMember member = StoppedMember.open(MemberFiles.DIRECTORY, null, world)) {
-                member.beginNewCluster();
+                member.beginNewCluster(revisions);
             }
         });
         return survivor;

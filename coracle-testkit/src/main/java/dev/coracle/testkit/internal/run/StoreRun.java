@@ -2,6 +2,7 @@ package dev.coracle.testkit.internal.run;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
+import dev.coracle.StoreRevisions;
 import dev.coracle.node.NodeView;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.model.Request;
@@ -62,6 +63,8 @@ public final class StoreRun implements SeedRun {
      */
     private static final long CALENDAR_MARGIN_MILLIS = 1_000;
 
+    private static final long SMALL_REVISIONS_LIMIT = 100_000_000_000_000L;
+
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
 
     /**
@@ -106,6 +109,8 @@ public final class StoreRun implements SeedRun {
      * from the wall clock, so clients may refuse a restored cluster that does not start well after this time.
      */
     private long beginningMillis;
+
+    private boolean restored;
 
     public StoreRun(long seed, Options options) {
         this.seed = seed;
@@ -307,7 +312,11 @@ public final class StoreRun implements SeedRun {
      * Client processes keep running during the restore, even those that hold locks granted by the lost cluster.
      */
     private void loseCluster() {
-        int first = new MemberScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
+        // After an earlier restore, small revisions are refused or unsafe.
+        boolean small = !restored && seed % 2 == 0;
+        restored = true;
+        StoreRevisions revisions = small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
+        int first = new MemberScenarios(cluster, operator, random.split()).replaceByOlderState(revisions, () -> {
             users.resume();
             storeProcesses.replaceConnected(operator.members());
             processes.run(Duration.ofMillis(400));
@@ -318,6 +327,10 @@ public final class StoreRun implements SeedRun {
                 Invariant.RECOVERY,
                 processes.runUntil(users::hasBegun, Timing.RECOVERY_LIMIT),
                 "the new store does not start");
+        RunSteps.require(
+                Invariant.STORE_CONTRACT,
+                !small || stores.machine(first).state().revision() < SMALL_REVISIONS_LIMIT,
+                "the revisions are not small after a restore that was told to keep them so");
         processes.run(ttl);
         if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
             // The restored cluster's term may be lower than the old cluster's term. Remote clients that know the old

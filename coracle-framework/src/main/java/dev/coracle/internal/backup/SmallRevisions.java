@@ -1,0 +1,146 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the command with which a restored store begins at a small revision. Show it the snapshot and the entries first.
+ *
+ * <p>A store jumps to a thousand times the milliseconds of the entry that binds it to another cluster. Its leader would propose that
+ * entry. Here it is written beforehand, with a hundredth of the time, so every version of the store applies it in the same way.
+ *
+ * <p>The tools run without the store's classes, so this knows two of its formats, which never change: that command, and the
+ * beginning of a snapshot.
+ */
+public final class SmallRevisions {
+    private static final long LIMIT = 100_000_000_000_000L;
+    private static final int TIME_DIVISOR = 100;
+
+    /** The store's command {@code Begin}, up to the cluster's id, which follows as a varint. */
+    private static final byte[] BEGIN = {0x08, 7, 0x10};
+
+    private static final byte[] SNAPSHOT_MAGIC = {'C', 'S', 'T', 'O', 1};
+    private static final int LEASE_BYTES = 4 * Long.BYTES + 1;
+
+    private boolean otherApplication;
+
+    /** The command that has bound the snapshot to its cluster; null if there is none. */
+    private @Nullable Binding ofSnapshot;
+
+    private final List<Binding> ofLog = new ArrayList<>();
+
+    /** A command {@code Begin}, and the least revision of the store after it, if it binds it to another cluster. */
+    private record Binding(ByteBuffer command, long revision) {}
+
+    /** @param kind what the data says that its cluster runs */
+    public SmallRevisions(String kind) {
+        otherApplication = !Kinds.match(kind, Kinds.STORE);
+    }
+
+    public void readSnapshot(SnapshotStore snapshots, SnapshotMetadata snapshot) throws IOException, StorageException {
+        if (snapshot.index() > 0) {
+            try (SnapshotStore.Source source = snapshots.open(0, snapshot.id())) {
+                read(new DataInputStream(new BufferedInputStream(source.data())));
+            }
+        }
+    }
+
+    private void read(DataInputStream in) throws IOException {
+        var unused = SnapshotHead.read(in);
+        if (!Arrays.equals(in.readNBytes(SNAPSHOT_MAGIC.length), SNAPSHOT_MAGIC)) {
+            otherApplication = true;
+            return;
+        }
+        long clusterId = in.readLong();
+        // The limits, the members' advertisements and the leases come before the oldest revision.
+        in.skipNBytes(2 * Long.BYTES);
+        for (int i = in.readInt(); i > 0; i--) {
+            in.skipNBytes(Long.BYTES);
+            in.skipNBytes(in.readInt());
+        }
+        in.skipNBytes((long) LEASE_BYTES * in.readInt());
+        ofSnapshot = clusterId == 0 ? null : new Binding(ByteBuffer.wrap(begin(clusterId)), in.readLong());
+    }
+
+    public void readEntry(Entry entry) {
+        byte[] data = entry.data();
+        byte[] prefix = Envelope.wrap(BEGIN);
+        if (entry.type() != EntryType.NORMAL || data == null || Arrays.mismatch(data, prefix) != prefix.length) {
+            return;
+        }
+        byte[] command = Arrays.copyOfRange(data, Envelope.OVERHEAD_BYTES, data.length);
+        long millis = NativeFormat.INSTANCE
+                .entryInfo(entry.index(), entry.context())
+                .time()
+                .map(Instant::toEpochMilli)
+                .orElse(0L);
+        ofLog.add(new Binding(ByteBuffer.wrap(command), millis * 1000));
+    }
+
+    /**
+     * The entry that binds the store to a new cluster.
+     *
+     * @throws StartException if what was read is no store, or has large revisions
+     */
+    public Entry entryAfter(EntryId last, long clusterId, long nowMillis) throws StartException {
+        if (otherApplication || (ofSnapshot == null && ofLog.isEmpty())) {
+            throw notOfStore();
+        }
+        if (hasLargeRevisions()) {
+            throw new StartException(
+                    StartException.Kind.REFUSED,
+                    "small revisions: an earlier restore or recovery has raised this store's revisions above 10^14, and they"
+                            + " must not fall; go on without that option");
+        }
+        return new Entry(
+                last.term(),
+                last.index() + 1,
+                EntryType.NORMAL,
+                Envelope.wrap(begin(clusterId)),
+                NativeFormat.INSTANCE.commandContext(nowMillis / TIME_DIVISOR));
+    }
+
+    private boolean hasLargeRevisions() {
+        Binding current = ofSnapshot;
+        boolean large = current != null && current.revision >= LIMIT;
+        for (Binding next : ofLog) {
+            large |= current != null && !current.command.equals(next.command) && next.revision >= LIMIT;
+            current = next;
+        }
+        return large;
+    }
+
+    static StartException notOfStore() {
+        return new StartException(
+                StartException.Kind.REFUSED,
+                "small revisions: this is not the data of a store that has started; go on without that option");
+    }
+
+    private static byte[] begin(long clusterId) {
+        ByteWriter command = new ByteWriter().rest(BEGIN);
+        long rest = clusterId;
+        for (; rest >>> 7 != 0; rest >>>= 7) {
+            command.int8((int) (rest & 0x7f) | 0x80);
+        }
+        return command.int8((int) rest).toByteArray();
+    }
+}
