@@ -322,7 +322,7 @@ final class LockOperations {
                 return true;
             }
         });
-        if (threw == valid) {
+        if (threw ? valid && !mayLackKey(rules, user) : !valid) {
             context.violated(
                     Invariant.STORE_CONTRACT,
                     call + (threw ? " throws for the valid " : " does not throw for the lost ") + held.hold());
@@ -330,6 +330,11 @@ final class LockOperations {
         if (held.isValid()) {
             context.violated(Invariant.STORE_CONTRACT, held + " is valid after " + call);
         }
+    }
+
+    /** Whether the release of a valid hold may find that its key is gone, and so report a loss. */
+    static boolean mayLackKey(Users.Rules rules, User user) {
+        return rules.breaksLeases() || user.generation.isOver;
     }
 
     // ---- operations on other users' holds

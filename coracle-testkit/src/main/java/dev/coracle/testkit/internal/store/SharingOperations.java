@@ -217,7 +217,12 @@ final class SharingOperations {
                         Invariant.STORE_CONTRACT,
                         "closing " + held + (valid ? ", valid," : ", lost,") + " gives " + closed);
             }
-            var unused = closed.whenComplete((nothing, failure) -> over.complete(true));
+            var unused = closed.whenComplete((nothing, failure) -> {
+                if (valid && failure != null && !LockOperations.mayLackKey(rules, held.user())) {
+                    context.violated(Invariant.STORE_CONTRACT, "closing " + held + ", valid, fails with " + failure);
+                }
+                over.complete(true);
+            });
         });
         return over;
     }

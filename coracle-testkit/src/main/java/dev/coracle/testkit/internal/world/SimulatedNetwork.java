@@ -11,9 +11,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +90,9 @@ public final class SimulatedNetwork {
     /** The names that lead to another address than their own. */
     private final Map<String, String> staleNames = new HashMap<>();
 
+    /** The addresses of other clusters. No stale name leads from or to them. */
+    private final Set<String> takenOver = new HashSet<>();
+
     private final RemoteCalls calls;
     private Observer observer = new Observer() {};
     private Conditions conditions = new Conditions();
@@ -145,11 +150,15 @@ public final class SimulatedNetwork {
 
     /** Makes new calls to {@code name} reach {@code address}. Messages are not affected, since their streams check the receiver. */
     public void lead(String name, String address) {
-        staleNames.put(name, address);
+        if (!takenOver.contains(name) && !takenOver.contains(address)) {
+            staleNames.put(name, address);
+        }
     }
 
     /** Called when another cluster takes over an address. Joiners and new clients trust the first cluster that their names reach. */
     void onTakenOver(String address) {
+        takenOver.add(address);
+        staleNames.remove(address);
         staleNames.values().removeIf(address::equals);
     }
 
