@@ -72,7 +72,7 @@ class StoreCommandTest {
                         "--listen-client-urls=https://127.0.0.1:0"))
                 .contains("remove one of them");
         assertThat(refusal(2, "--listen-client-urls=http://127.0.0.1:0", "--watch-progress-notify-interval=5ms"))
-                .startsWith("--watch-progress-notify-interval: PT0.005S must be from 100 ms");
+                .startsWith("--watch-progress-notify-interval: 5 ms must be from 100 ms");
 
         assertThat(refusal(2, "--allow-move-leader")).startsWith("--allow-move-leader: has no effect without");
         assertThat(refusal(2, "--max-state-bytes=-1")).contains("must not be negative");

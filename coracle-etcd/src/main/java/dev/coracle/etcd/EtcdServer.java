@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
@@ -129,8 +130,8 @@ public final class EtcdServer implements AutoCloseable {
          */
         public Builder watchProgressNotifyInterval(Duration interval) {
             if (interval.compareTo(MIN_PROGRESS_INTERVAL) < 0 || interval.compareTo(MAX_PROGRESS_INTERVAL) > 0) {
-                throw new IllegalArgumentException(
-                        "watchProgressNotifyInterval: " + interval + " must be from 100 ms to 365 days");
+                throw new IllegalArgumentException("watchProgressNotifyInterval: "
+                        + TimeUnit.MILLISECONDS.convert(interval) + " ms must be from 100 ms to 365 days");
             }
             progressInterval = interval;
             return this;

@@ -79,11 +79,12 @@ final class Draft {
         for (Compare condition : txn.conditions()) {
             succeeded = succeeded && reader.holds(before.keys(), condition);
         }
-        List<Result> results = new ArrayList<>();
-        for (Op op : succeeded ? txn.success() : txn.failure()) {
-            results.add(run(op));
+        List<Op> branch = succeeded ? txn.success() : txn.failure();
+        Result[] results = new Result[branch.size()];
+        for (int i = 0; i < results.length; i++) {
+            results[i] = run(branch.get(i));
         }
-        return new Result.Txn(revision(), succeeded, results);
+        return new Result.Txn(revision(), succeeded, List.of(results));
     }
 
     private Result run(Op op) {

@@ -32,7 +32,8 @@ public final class History {
         /** Set at most once. Invariant: the first revision of an array has it. */
         volatile @Nullable Keyspace keys;
 
-        final List<Event> events;
+        /** The only event, or else a list of them. The collector would copy a list of one as well, for each revision. */
+        private final Object events;
 
         /** The sum of the bytes of all events so far; only differences of it matter. */
         final long total;
@@ -51,11 +52,16 @@ public final class History {
 
         Revision(@Nullable Keyspace keys, List<Event> events, long total, Footprint sum) {
             this.keys = keys;
-            this.events = events;
+            this.events = events.size() == 1 ? events.get(0) : List.copyOf(events);
             this.total = total;
             narrow = sum.narrow();
             wide = sum.wide();
             padding = sum.padding();
+        }
+
+        @SuppressWarnings("unchecked") // See the constructor.
+        List<Event> events() {
+            return events instanceof Event only ? List.of(only) : (List<Event>) events;
         }
 
         /** Readers that race go on with the same tree, so that their later trees share its nodes. */
@@ -206,7 +212,7 @@ public final class History {
     private boolean isRecent(int place) {
         int events = 0;
         for (int i = placeOf(newest); i > place && events < EVENTS_PER_DERIVED_TREE; i--) {
-            events += revisions[i].events.size();
+            events += revisions[i].events().size();
         }
         return events < EVENTS_PER_DERIVED_TREE;
     }
@@ -215,7 +221,7 @@ public final class History {
     private Keyspace undoTo(int place, Span span) {
         Keyspace keys = newestKeys;
         for (int i = placeOf(newest); i > place; i--) {
-            keys = keys.before(revisions[i].events, span);
+            keys = keys.before(revisions[i].events(), span);
         }
         return keys;
     }
@@ -227,7 +233,7 @@ public final class History {
         }
         int events = 0;
         for (int i = base + 1; i <= place; i++) {
-            events += revisions[i].events.size();
+            events += revisions[i].events().size();
             if (events >= EVENTS_PER_DERIVED_TREE) {
                 revisions[i].keep(redo(base, i, Span.all()));
                 base = i;
@@ -240,14 +246,14 @@ public final class History {
     private Keyspace redo(int base, int place, Span span) {
         Keyspace keys = Objects.requireNonNull(revisions[base].keys);
         for (int i = base + 1; i <= place; i++) {
-            keys = keys.after(revisions[i].events, span);
+            keys = keys.after(revisions[i].events(), span);
         }
         return keys;
     }
 
     /** The events of such a revision. Use {@link #visible} before handing one out. */
     public List<Event> eventsAt(long revision) {
-        return at(revision).events;
+        return at(revision).events();
     }
 
     /** The index of the block that begins at revision {@code first}, or null unless the history has the whole block. */
@@ -306,7 +312,7 @@ public final class History {
         Footprint sum = last.sum().plus(Footprint.ofRevision(events, newestKeys.size()));
         int sinceTree = eventsSinceTree + events.size();
         boolean keepsTree = sinceTree >= EVENTS_PER_KEPT_TREE;
-        revisions[start + count] = new Revision(keepsTree ? keys : null, List.copyOf(events), last.total + added, sum);
+        revisions[start + count] = new Revision(keepsTree ? keys : null, events, last.total + added, sum);
         return new History(revisions, first, start, oldest, newest + 1, compacted, keys, keepsTree ? 0 : sinceTree);
     }
 
@@ -338,7 +344,8 @@ public final class History {
             return new History(copy, first, 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
         }
         // Nobody sees the previous entries of the oldest revision, and they may be as large as the whole store.
-        List<Event> events = copy[0].events.stream().map(Event::withoutPrevious).toList();
+        List<Event> events =
+                copy[0].events().stream().map(Event::withoutPrevious).toList();
         copy[0] = new Revision(keysAt(oldest), events, copy[0].total, copy[0].sum());
         return new History(copy, footprintOf(events), 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
     }

@@ -6,7 +6,6 @@ import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
 import dev.coracle.store.StoreException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -14,8 +13,8 @@ import java.util.TreeMap;
 /** The effect of one command: its reply, the next state, and what the member must be told. A function of the log alone. */
 public final class Transition {
     private final EntryInfo entry;
-    private final List<Event> events = new ArrayList<>(1);
-    private final List<Long> timedLeases = new ArrayList<>(0);
+    private List<Event> events = List.of();
+    private List<Long> timedLeases = List.of();
     private State state;
     private Reply reply;
 
@@ -86,8 +85,17 @@ public final class Transition {
 
     private void commit(Draft draft) {
         state = draft.commit();
-        events.addAll(draft.events());
-        timedLeases.addAll(draft.timedLeases());
+        events = joined(events, draft.events());
+        timedLeases = joined(timedLeases, draft.timedLeases());
+    }
+
+    /** Takes over the list of the first draft that has any elements. Most commands have only one draft. */
+    private static <T> List<T> joined(List<T> earlier, List<T> next) {
+        if (earlier.isEmpty()) {
+            return next;
+        }
+        earlier.addAll(next);
+        return earlier;
     }
 
     private Reply commit(Draft draft, LeaseState lease) {

@@ -24,6 +24,7 @@ final class Envelope {
     static final int NUMBERS = 2;
     static final int BYTES = 3;
     static final int TXN = 4;
+    static final int RESULT = 5;
 
     long kind;
     final List<Long> numbers = new ArrayList<>(0);
@@ -104,7 +105,7 @@ final class Envelope {
                 out.message(TXN, OpFormat.TXN, message.txn);
             }
             if (message.result != null) {
-                out.message(5, ResultFormat.TXN, message.result);
+                out.message(RESULT, ResultFormat.TXN, message.result);
             }
             for (Event event : message.events) {
                 out.message(6, ResultFormat.EVENT, event);
@@ -120,7 +121,7 @@ final class Envelope {
                     case NUMBERS -> in.uint64s(message.numbers, "numbers");
                     case BYTES -> message.bytes.add(in.byteString("bytes"));
                     case TXN -> message.txn = in.message(OpFormat.TXN, "txn");
-                    case 5 -> message.result = in.message(ResultFormat.TXN, "result");
+                    case RESULT -> message.result = in.message(ResultFormat.TXN, "result");
                     case 6 -> message.events.add(in.message(ResultFormat.EVENT, "events"));
                     default -> in.skip();
                 }

@@ -1,6 +1,8 @@
 package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
 import dev.coracle.Codec;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
@@ -9,6 +11,7 @@ import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /** Replies as {@link Envelope}s. Client sessions keep these bytes, so a kind never changes its meaning. */
@@ -23,10 +26,53 @@ final class ReplyCodec implements Codec<Reply> {
 
     @Override
     public byte[] encode(Reply reply) {
+        if (reply instanceof Reply.Ran ran
+                && ran.result().results().size() == 1
+                && ran.result().results().get(0) instanceof Result.Put put
+                && put.previous() == null
+                && put.revision() > 0
+                && put.revision() == ran.result().revision()
+                && ran.result().succeeded()) {
+            return encodePut(ran.clusterId(), put.revision());
+        }
         return wrap(reply).encode();
     }
 
-    private static Envelope wrap(Reply reply) {
+    /**
+     * A short cut to the same bytes as those of the envelope, for the usual reply to a put. Every member encodes it for the client's
+     * session, and the envelope measures and writes each of its six messages in turn.
+     */
+    private static byte[] encodePut(long clusterId, long revision) {
+        int header = 1 + CodedOutputStream.computeUInt64SizeNoTag(revision);
+        int txn = 2 * header + 10;
+        ByteBuffer out = ByteBuffer.allocate(5 + CodedOutputStream.computeUInt64SizeNoTag(clusterId) + txn);
+        number(out, Envelope.KIND, RAN);
+        number(out, Envelope.NUMBERS, clusterId);
+        head(out, Envelope.RESULT, txn);
+        head(out, 1, header); // TxnResponse.header
+        number(out, 3, revision);
+        number(out, 2, 1); // TxnResponse.succeeded
+        head(out, 3, header + 4); // TxnResponse.responses
+        head(out, 2, header + 2); // ResponseOp.response_put
+        head(out, 1, header); // PutResponse.header
+        number(out, 3, revision);
+        return out.array();
+    }
+
+    private static void head(ByteBuffer out, int field, int length) {
+        out.put((byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)).put((byte) length);
+    }
+
+    private static void number(ByteBuffer out, int field, long value) {
+        out.put((byte) (field << 3 | WireFormat.WIRETYPE_VARINT));
+        long rest = value;
+        for (; rest >>> 7 != 0; rest >>>= 7) {
+            out.put((byte) (rest | 0x80));
+        }
+        out.put((byte) rest);
+    }
+
+    static Envelope wrap(Reply reply) {
         if (reply instanceof Reply.Ran ran) {
             Envelope message = new Envelope(RAN, ran.clusterId());
             message.result = ran.result();

@@ -8,7 +8,7 @@ import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.raft.Check;
 import dev.coracle.store.internal.model.Validation;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,10 +62,43 @@ final class Schema {
      */
     record Found(int level, @Nullable String unknown) {}
 
-    /** The fields of each message, in ascending order of their levels. */
-    private final Map<String, List<Field>> messages = new LinkedHashMap<>();
+    /** A message, with a table of its fields, since every member scans every request. */
+    private static final class Message {
+        final String name;
 
-    private final Map<Long, String> requests = new LinkedHashMap<>();
+        /** In ascending order of their levels. */
+        final List<Field> fields = new ArrayList<>();
+
+        private @Nullable Slot[] byNumber = {};
+
+        Message(String name) {
+            this.name = name;
+        }
+
+        void add(Field field, @Nullable Message nested) {
+            byNumber = Arrays.copyOf(byNumber, Math.max(byNumber.length, field.number + 1));
+            Slot slot = byNumber[field.number];
+            if (slot == null) {
+                byNumber[field.number] = new Slot(fields.size(), field, nested);
+            }
+            fields.add(field);
+        }
+
+        @Nullable
+        Slot slotOf(int number) {
+            return number < byNumber.length ? byNumber[number] : null;
+        }
+    }
+
+    /**
+     * The first declaration of a field.
+     *
+     * @param position its place among the fields of its message
+     */
+    private record Slot(int position, Field field, @Nullable Message nested) {}
+
+    private final Map<String, Message> messages = new LinkedHashMap<>();
+    private final Map<Long, Message> requests = new LinkedHashMap<>();
     private int highestLevel;
 
     /** Begins a level, to which the following calls add. */
@@ -77,17 +110,23 @@ final class Schema {
 
     /** Adds a kind of request, with the fields of its {@link Envelope}. */
     Schema request(long kind, String name, Field... fields) {
-        requests.put(kind, name);
+        requests.put(kind, named(name));
         return message(name, Field.value(Envelope.KIND)).message(name, fields);
     }
 
     /** Adds fields to a message or request. */
     Schema message(String name, Field... fields) {
-        List<Field> all = messages.computeIfAbsent(name, unused -> new ArrayList<>());
+        Message message = named(name);
         for (Field field : fields) {
-            all.add(new Field(highestLevel, field.number, field.most, field.constants, field.message));
+            message.add(
+                    new Field(highestLevel, field.number, field.most, field.constants, field.message),
+                    field.message == null ? null : named(field.message));
         }
         return this;
+    }
+
+    private Message named(String name) {
+        return messages.computeIfAbsent(name, Message::new);
     }
 
     int highestLevel() {
@@ -95,16 +134,18 @@ final class Schema {
     }
 
     Map<String, List<Field>> messages() {
-        return Collections.unmodifiableMap(messages);
+        Map<String, List<Field>> fields = new LinkedHashMap<>();
+        messages.forEach((name, message) -> fields.put(name, List.copyOf(message.fields)));
+        return fields;
     }
 
     /** Scans the bytes of a request of a kind. It throws nothing, so it cannot stop a member that applies the request. */
     Found scan(long kind, byte[] bytes) {
-        String name = requests.get(kind);
-        if (name == null) {
+        Message request = requests.get(kind);
+        if (request == null) {
             return new Found(highestLevel, "kind " + kind);
         }
-        Scan scan = new Scan(name);
+        Scan scan = new Scan(request);
         try {
             scan.decode(bytes);
         } catch (CodecException e) {
@@ -114,15 +155,15 @@ final class Schema {
     }
 
     /** One pass over one request. It is a codec only to get a reader. */
-    private final class Scan extends Codec<Boolean> {
+    private static final class Scan extends Codec<Boolean> {
         /** The message that {@link #read} is called for next. */
-        private String next;
+        private Message next;
 
         private int depth;
         private int level;
         private @Nullable String unknown;
 
-        Scan(String request) {
+        Scan(Message request) {
             super(Presence.IMPLICIT);
             next = request;
         }
@@ -134,53 +175,50 @@ final class Schema {
 
         @Override
         protected Boolean read(ProtobufReader in) throws CodecException {
-            String name = next;
-            List<Field> fields = messages.getOrDefault(name, List.of());
-            int[] counts = new int[fields.size()];
+            Message message = next;
+            int[] counts = new int[message.fields.size()];
             for (int number = in.next(); number != 0; number = in.next()) {
-                int first = 0;
-                while (first < counts.length && fields.get(first).number != number) {
-                    first++;
-                }
-                if (first == counts.length) {
-                    unknown("field " + number + " of " + name);
+                Slot slot = message.slotOf(number);
+                if (slot == null) {
+                    unknown("field " + number + " of " + message.name);
                     in.skip();
                     continue;
                 }
-                Field field = fields.get(first);
                 long constant = 0;
                 if (depth == 0 && number == Envelope.NUMBERS) {
                     List<Long> numbers = new ArrayList<>();
-                    in.uint64s(numbers, name);
-                    counts[first] += numbers.size();
+                    in.uint64s(numbers, message.name);
+                    counts[slot.position] += numbers.size();
                 } else {
-                    counts[first]++;
-                    constant = readValue(in, field, name);
+                    counts[slot.position]++;
+                    constant = readValue(in, slot, message.name);
                 }
-                noteLevel(name, fields, number, counts[first], constant);
+                noteLevel(message, slot, counts[slot.position], constant);
             }
             return true;
         }
 
         /** Returns the number of an enum's constant, and otherwise 0. */
-        private long readValue(ProtobufReader in, Field field, String name) throws CodecException {
-            if (field.constants > 0) {
+        private long readValue(ProtobufReader in, Slot slot, String name) throws CodecException {
+            if (slot.field.constants > 0) {
                 return in.uint64(name);
             }
-            if (field.message == null) {
+            if (slot.nested == null) {
                 in.skip();
             } else if (++depth > MAX_DEPTH) {
                 throw in.malformed(name, "it is nested too deeply");
             } else {
-                next = field.message;
+                next = slot.nested;
                 in.message(this, name);
                 depth--;
             }
             return 0;
         }
 
-        private void noteLevel(String name, List<Field> fields, int number, int count, long constant) {
-            for (Field field : fields) {
+        private void noteLevel(Message message, Slot slot, int count, long constant) {
+            int number = slot.field.number;
+            for (int i = slot.position; i < message.fields.size(); i++) {
+                Field field = message.fields.get(i);
                 if (field.number == number
                         && count <= field.most
                         && (constant == 0 || Long.compareUnsigned(constant, field.constants) < 0)) {
@@ -188,7 +226,8 @@ final class Schema {
                     return;
                 }
             }
-            unknown((count > 1 ? "value " + count : "constant " + constant) + " in field " + number + " of " + name);
+            unknown((count > 1 ? "value " + count : "constant " + constant) + " in field " + number + " of "
+                    + message.name);
         }
 
         void unknown(String what) {

@@ -9,6 +9,7 @@ import dev.coracle.contracts.Mutations;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Op;
+import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
@@ -201,5 +202,18 @@ class WireTest {
 
         assertThatThrownBy(() -> restore(new byte[8])).hasMessageContaining("another application");
         assertThatThrownBy(() -> restore(newer)).hasMessageContaining("update this member");
+    }
+
+    @Test
+    void theShortCutForTheReplyToAPutGivesTheBytesOfItsEnvelope() {
+        for (int bits = 0; bits < Long.SIZE; bits++) {
+            for (long revision : new long[] {1L << bits, (1L << bits) - 1}) {
+                Reply reply = new Reply.Ran(
+                        Long.reverse(revision),
+                        new Result.Txn(revision, true, List.of(new Result.Put(revision, null))));
+                assertThat(Wire.REPLIES.encode(reply))
+                        .isEqualTo(ReplyCodec.wrap(reply).encode());
+            }
+        }
     }
 }

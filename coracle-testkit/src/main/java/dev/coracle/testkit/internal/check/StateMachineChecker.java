@@ -310,10 +310,12 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         @Override
         public void restore(InputStream in) throws IOException {
             boolean hadState = count > 0;
-            count = new DataInputStream(in).readLong();
+            byte[] bytes = in.readAllBytes();
+            int stateBytes = Math.max(0, bytes.length - Long.BYTES);
+            count = new DataInputStream(new ByteArrayInputStream(bytes, stateBytes, Long.BYTES)).readLong();
             source = new Source(source.member, count);
             restored++;
-            restoreMachine(in.readAllBytes());
+            restoreMachine(Arrays.copyOf(bytes, stateBytes));
             long state = currentState();
             SnapshotRecord written = snapshots.putIfAbsent(count, new SnapshotRecord(state, source));
             if (written != null && written.state != state) {
@@ -419,8 +421,9 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
                                     + ". snapshot() must copy whatever later commands modify");
                 }
                 onSnapshot(pinnedCount, written, pinnedSource);
-                new DataOutputStream(out).writeLong(pinnedCount);
+                // The count comes last, because a restore of a store may read the beginning of its state.
                 out.write(state);
+                new DataOutputStream(out).writeLong(pinnedCount);
             }
 
             @Override
