@@ -4,7 +4,10 @@ import dev.coracle.World;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.store.Watch;
+import dev.coracle.store.internal.client.Failures;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
@@ -91,7 +94,14 @@ final class StallTrial {
         users.start(stalled, "waits for its loss", store -> threads.await(freed.lost()));
         users.start(stalled, "waits for an event", store -> {
             CompletableFuture<Boolean> heard = new CompletableFuture<>();
-            var unused = store.keys().watch(Span.of("watched"), freed.token(), events -> heard.complete(true));
+            Watch watch = store.keys().watch(Span.of("watched"), freed.token(), events -> heard.complete(true));
+            // With small heaps, the leader may drop the history that the member has missed. The watch must then be told
+            // so.
+            var unused = watch.ended().whenComplete((ended, failure) -> {
+                if (failure != null && Failures.is(StoreException.Kind.COMPACTED, failure)) {
+                    heard.complete(true);
+                }
+            });
             threads.await(heard);
         });
     }
