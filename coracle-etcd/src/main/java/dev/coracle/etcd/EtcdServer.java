@@ -65,7 +65,7 @@ public final class EtcdServer implements AutoCloseable {
         private @Nullable ServerCredentials tls;
         private @Nullable Supplier<String> metrics;
         private boolean allowMoveLeader;
-        private Duration progressInterval = Duration.ofSeconds(5);
+        private Duration watchProgressNotifyInterval = Duration.ofSeconds(5);
         private Limits limits = Limits.defaults();
         private Duration tick = Duration.ofSeconds(1);
         private Runnable beforeStep = () -> {};
@@ -133,7 +133,7 @@ public final class EtcdServer implements AutoCloseable {
                 throw new IllegalArgumentException("watchProgressNotifyInterval: "
                         + TimeUnit.MILLISECONDS.convert(interval) + " ms must be from 100 ms to 365 days");
             }
-            progressInterval = interval;
+            watchProgressNotifyInterval = interval;
             return this;
         }
 
@@ -243,7 +243,7 @@ public final class EtcdServer implements AutoCloseable {
 
     private void addServices(Builder settings, Advertiser advertiser) {
         Limits limits = settings.limits;
-        Duration progressInterval = settings.progressInterval;
+        Duration progressInterval = settings.watchProgressNotifyInterval;
         methods.stream(
                 "etcdserverpb.Watch/Watch",
                 call -> new WatchStream(backend, call, limits.responseBytes(), progressInterval));
