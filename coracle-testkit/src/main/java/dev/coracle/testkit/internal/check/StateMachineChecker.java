@@ -363,8 +363,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             byte[] state = currentBytes();
             onSnapshot(count, fingerprint(state), source);
             return ByteBuffer.allocate(Long.BYTES + state.length)
-                    .putLong(count)
                     .put(state)
+                    .putLong(count)
                     .array();
         }
 
