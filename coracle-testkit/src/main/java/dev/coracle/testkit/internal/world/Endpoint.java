@@ -8,6 +8,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
+import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.Handshake;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class Endpoint {
     /** The interval at which a member repeats its handshake with each peer, as if their connection had broken. */
     private static final long STREAM_NANOS = 2_000_000_000;
+
+    /** A member that has moved is refused until the peer misses it at the old address. A real link tries again this soon. */
+    private static final long RETRY_NANOS = 2 * Timing.ELECTION_NANOS;
 
     /** The part of a hosted member's id that is the id of its host. */
     static final long HOST_BITS = 0xffff_ffffL;
@@ -187,7 +191,8 @@ final class Endpoint {
         } else {
             disconnected(id);
         }
-        process.after(STREAM_NANOS, () -> openStream(id, address));
+        long delayNanos = refusedBy.get(id) == RefusalCode.RUNS_ELSEWHERE ? RETRY_NANOS : STREAM_NANOS;
+        process.after(delayNanos, () -> openStream(id, address));
     }
 
     boolean isCutFrom(String address) {
