@@ -32,8 +32,8 @@ public record Footprint(long narrow, long wide, long padding) {
     /** An event, with its places in its revision and in an {@link EventIndex}. */
     private static final Footprint EVENT = objects(36, 56);
 
-    /** A revision with its place in the history, its list of events, and its {@link Keyspace}. */
-    private static final Footprint REVISION = objects(128, 168);
+    /** A revision with its place in the history. Few have a list of events, or a {@link Keyspace}. */
+    private static final Footprint REVISION = objects(72, 96);
 
     private static Footprint objects(long narrow, long wide) {
         return new Footprint(narrow, wide, 0);
