@@ -89,6 +89,7 @@ class OperatingGuideTest {
         changeMembers();
         backUpAndRestore();
         recover();
+        restoreWithSmallRevisions();
 
         pages.forEach((page, left) -> assertThat(left)
                 .as("commands of %s that are not tried here", page)
@@ -175,16 +176,28 @@ class OperatingGuideTest {
         assertThat(run("./coracle cluster members --at 127.0.0.1:60061", 0)).matches("1 .* leader");
     }
 
+    private void restoreWithSmallRevisions() throws Exception {
+        follow("./coracle cluster restore monday.backup .* --small-revisions", "done: start the member in small1, .*");
+        start("./coracle store --raft-address 127.0.0.1:60073 --data-dir small1");
+        try (Store store = connect("60073")) {
+            assertThat(store.status().revision()).isBetween(10_000_000_000_000L, 100_000_000_000_000L);
+        }
+    }
+
     /** Counts as the guide's Java client does, and returns the new count. */
     private long addAVisit(String port) throws IOException {
+        try (Store store = connect(port)) {
+            return store.counter("visits").add(1);
+        }
+    }
+
+    private Store connect(String port) throws IOException {
         String address = onThisMachine("127.0.0.1:" + port);
         TlsFiles files = TlsFiles.of(
                 folder.resolve("client.pem"), folder.resolve("client.key"), folder.resolve("authority.pem"));
-        try (Store store = Store.builder()
+        return Store.builder()
                 .requestTimeout(Duration.ofMinutes(1))
-                .connect(client -> client.addresses(address).tls(files.channel()))) {
-            return store.counter("visits").add(1);
-        }
+                .connect(client -> client.addresses(address).tls(files.channel()));
     }
 
     private void followStatus() throws Exception {
