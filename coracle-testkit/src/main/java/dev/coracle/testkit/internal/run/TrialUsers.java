@@ -46,7 +46,10 @@ final class TrialUsers {
         NodeView view = operator.leader();
         if (view == null
                 || view.configuration().isJoint()
-                || view.configuration().voters().size() < 3) {
+                || view.configuration().voters().size() < 3
+                || view.configuration().voters().stream()
+                        .map(stores.cluster()::hostOf)
+                        .anyMatch(host -> host < 0 || stores.cluster().member(host) == null)) {
             return OptionalInt.empty();
         }
         return view.configuration().voters().stream()
