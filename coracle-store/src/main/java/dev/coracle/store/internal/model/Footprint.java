@@ -23,8 +23,16 @@ public record Footprint(long narrow, long wide, long padding) {
     private static final long REGION_BYTES = 1 << 20;
     private static final int ARRAY_HEADER_BYTES = 16;
 
-    /** A node of a tree. */
-    private static final Footprint NODE = objects(40, 56);
+    /** A node of a lease's set of keys. */
+    private static final Footprint LEASE_NODE = objects(40, 56);
+
+    /** An entry's share of a {@link KeyTree} whose nodes are as empty as they can be. */
+    private static final Footprint PLACE = objects(18, 28);
+
+    /** A node of a {@link KeyTree} with {@link #USUAL_ITEMS}. */
+    private static final Footprint NODE = objects(256, 456);
+
+    private static final int USUAL_ITEMS = 24;
 
     private static final Footprint KEY_VALUE = objects(56, 64);
     private static final Footprint BYTE_STRING = objects(24, 24);
@@ -66,9 +74,9 @@ public record Footprint(long narrow, long wide, long padding) {
         return entry == null ? NONE : ofEntry(entry.key().size(), entry.value().size(), entry.lease() != 0);
     }
 
-    /** A key with its value and its node, and one more node in its lease. */
+    /** A key with its value, and its places in the tree and in its lease. */
     public static Footprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
-        return NODE.times(leased ? 2 : 1)
+        return PLACE.plus(leased ? LEASE_NODE : NONE)
                 .plus(KEY_VALUE)
                 .plus(ofBytes(keyBytes))
                 .plus(ofBytes(valueBytes));
@@ -81,11 +89,7 @@ public record Footprint(long narrow, long wide, long padding) {
      * @param keysBefore the size of that tree
      */
     static Footprint ofRevision(List<Event> events, int keysBefore) {
-        // The trees are balanced by height, which is about a fifth above the least. Several paths share their upper
-        // nodes.
-        long height = bits(keysBefore) * 6L / 5;
-        long nodes = Math.min(keysBefore, events.size() * Math.max(2, height - bits(events.size()) + 2));
-        Footprint sum = REVISION.plus(NODE.times(nodes));
+        Footprint sum = REVISION.plus(ofPaths(events.size(), keysBefore));
         for (Event event : events) {
             sum = sum.plus(ofEvent(event));
             KeyValue previous = event.previous();
@@ -112,7 +116,14 @@ public record Footprint(long narrow, long wide, long padding) {
         return BYTE_STRING.plus(new Footprint(array, array, padded - array));
     }
 
-    private static int bits(int number) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(number);
+    /** The events between two trees share the nodes that they copy. */
+    private static Footprint ofPaths(int events, int keys) {
+        long sharing = Math.max(events, History.EVENTS_PER_DERIVED_TREE);
+        long copied = 1;
+        for (int nodes = keys / USUAL_ITEMS; nodes > 0; nodes /= USUAL_ITEMS) {
+            copied += Math.min(nodes + 1, sharing);
+        }
+        Footprint all = NODE.times(copied * events);
+        return objects(all.narrow / sharing, all.wide / sharing);
     }
 }

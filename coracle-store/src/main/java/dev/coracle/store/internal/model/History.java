@@ -26,7 +26,7 @@ public final class History {
     private static final int EVENTS_PER_KEPT_TREE = 4096;
 
     /** The same for a revision that a reader passes. */
-    private static final int EVENTS_PER_DERIVED_TREE = 32;
+    static final int EVENTS_PER_DERIVED_TREE = 32;
 
     private static final class Revision {
         /** Set at most once. Invariant: the first revision of an array has it. */

@@ -4,23 +4,18 @@ import com.google.protobuf.ByteString;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.pcollections.TreePMap;
 
 /** The keys of one revision. Immutable; revisions share all that they have in common. */
 public final class Keyspace {
-    public static final Keyspace EMPTY = new Keyspace(TreePMap.<byte[], KeyValue>empty(Arrays::compareUnsigned));
+    public static final Keyspace EMPTY = new Keyspace(KeyTree.EMPTY);
 
-    /**
-     * In the order of {@link Span#ORDER}. Searching it is the largest part of a write, and arrays are compared with fewer cache misses
-     * than byte strings, and many bytes at a time.
-     */
-    private final TreePMap<byte[], KeyValue> tree;
+    /** In the order of {@link Span#ORDER}. */
+    private final KeyTree tree;
 
-    private Keyspace(TreePMap<byte[], KeyValue> tree) {
+    private Keyspace(KeyTree tree) {
         this.tree = tree;
     }
 
@@ -34,13 +29,13 @@ public final class Keyspace {
 
     /** The entries of a span by ascending key. Finding and counting them takes logarithmic time. */
     public Collection<KeyValue> ascending(Span span) {
-        return span.isSingle() ? single(span.key()) : range(span).values();
+        return span.isSingle() ? single(span.key()) : range(span, false);
     }
 
     Collection<KeyValue> descending(Span span) {
         return span.isSingle()
                 ? single(span.key())
-                : range(span).descendingMap().values();
+                : range(span, true);
     }
 
     private List<KeyValue> single(ByteString key) {
@@ -48,20 +43,18 @@ public final class Keyspace {
         return found == null ? List.of() : List.of(found);
     }
 
-    private TreePMap<byte[], KeyValue> range(Span span) {
+    private Collection<KeyValue> range(Span span, boolean descending) {
         if (span.isEmpty()) {
-            return EMPTY.tree;
+            return List.of();
         }
-        return span.isUnbounded()
-                ? tree.tailMap(KeyBytes.of(span.key()))
-                : tree.subMap(KeyBytes.of(span.key()), KeyBytes.of(span.end()));
+        int end = span.isUnbounded() ? tree.size() : tree.rank(KeyBytes.of(span.end()));
+        return tree.between(tree.rank(KeyBytes.of(span.key())), end, descending);
     }
 
     /** The keys after an event. */
     public Keyspace after(Event event) {
         KeyValue entry = event.entry();
-        byte[] key = KeyBytes.of(entry.key());
-        return new Keyspace(event.isDeletion() ? tree.minus(key) : tree.plus(key, entry));
+        return new Keyspace(tree.with(KeyBytes.of(entry.key()), event.isDeletion() ? null : entry));
     }
 
     /** The keys after those events of a revision that are in a span. */
@@ -75,12 +68,12 @@ public final class Keyspace {
 
     /** The keys before those events of a revision that are in a span. The events must have their previous entries. */
     Keyspace before(List<Event> events, Span span) {
-        TreePMap<byte[], KeyValue> earlier = tree;
+        KeyTree earlier = tree;
         for (int i = events.size() - 1; i >= 0; i--) {
             ByteString key = events.get(i).entry().key();
             KeyValue previous = events.get(i).previous();
             if (span.contains(key)) {
-                earlier = previous == null ? earlier.minus(KeyBytes.of(key)) : earlier.plus(KeyBytes.of(key), previous);
+                earlier = earlier.with(KeyBytes.of(key), previous);
             }
         }
         return new Keyspace(earlier);

@@ -1,0 +1,245 @@
+package dev.coracle.store.internal.model;
+
+import dev.coracle.store.KeyValue;
+import java.util.AbstractCollection;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable B+ tree of entries, in the unsigned order of their keys. Each node is such a tree. A change copies the path to its
+ * leaf, and a new value for a key shares all arrays of keys.
+ */
+final class KeyTree {
+    static final KeyTree EMPTY = new KeyTree(new byte[0][], new Object[0], true, 0);
+
+    private static final int MAX_ITEMS = 32;
+    private static final int MIN_ITEMS = 8;
+
+    /** The lowest key of each item, ascending. */
+    private final byte[][] keys;
+
+    /** The entries of a leaf, or else the children. Invariant: a child has from {@link #MIN_ITEMS} to {@link #MAX_ITEMS}. */
+    private final Object[] items;
+
+    private final boolean leaf;
+
+    /** The number of entries in all leaves. */
+    private final int size;
+
+    private KeyTree(byte[][] keys, Object[] items, boolean leaf, int size) {
+        this.keys = keys;
+        this.items = items;
+        this.leaf = leaf;
+        this.size = size;
+    }
+
+    int size() {
+        return size;
+    }
+
+    @Nullable KeyValue get(byte[] key) {
+        KeyTree node = this;
+        while (!node.leaf) {
+            node = node.child(node.placeOfChild(key));
+        }
+        int place = node.search(key);
+        return place < 0 ? null : (KeyValue) node.items[place];
+    }
+
+    /** The number of entries with lower keys. */
+    int rank(byte[] key) {
+        int rank = 0;
+        KeyTree node = this;
+        while (!node.leaf) {
+            int place = node.placeOfChild(key);
+            for (int i = 0; i < place; i++) {
+                rank += node.child(i).size;
+            }
+            node = node.child(place);
+        }
+        int place = node.search(key);
+        return rank + (place < 0 ? ~place : place);
+    }
+
+    /** A view of the entries whose ranks are at least {@code from} and below {@code to}. */
+    Collection<KeyValue> between(int from, int to, boolean descending) {
+        return new AbstractCollection<>() {
+            @Override
+            public int size() {
+                return to - from;
+            }
+
+            @Override
+            public Iterator<KeyValue> iterator() {
+                return descending ? new Cursor(KeyTree.this, to - 1, from - 1, -1) : new Cursor(KeyTree.this, from, to, 1);
+            }
+        };
+    }
+
+    /** The tree in which a key has this entry, or none for null. */
+    KeyTree with(byte[] key, @Nullable KeyValue entry) {
+        KeyTree root = changed(key, entry);
+        if (root.items.length > MAX_ITEMS) {
+            return root.split();
+        }
+        return !root.leaf && root.items.length == 1 ? root.child(0) : root;
+    }
+
+    /** The result may have one item too many or too few, which its parent corrects. */
+    private KeyTree changed(byte[] key, @Nullable KeyValue entry) {
+        if (!leaf) {
+            int place = placeOfChild(key);
+            return withChild(place, child(place).changed(key, entry));
+        }
+        int place = search(key);
+        if (entry == null) {
+            return place < 0 ? this : splice(place, place + 1, EMPTY);
+        }
+        return place < 0
+                ? splice(~place, ~place, new KeyTree(new byte[][] {key}, new Object[] {entry}, true, 1))
+                : replace(place, key, entry, size);
+    }
+
+    private KeyTree withChild(int place, KeyTree child) {
+        if (child.items.length > MAX_ITEMS) {
+            return splice(place, place + 1, child.split());
+        }
+        if (child.items.length >= MIN_ITEMS) {
+            return replace(place, child.keys[0], child, size - child(place).size + child.size);
+        }
+        int first = Math.max(0, place - 1);
+        KeyTree joined = place == 0 ? child(1).splice(0, 0, child) : child.splice(0, 0, child(first));
+        return splice(first, first + 2, joined.items.length > MAX_ITEMS ? joined.split() : parentOf(joined));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // An equal array is replaced too, since only its entry pays for its memory.
+    private KeyTree replace(int place, byte[] key, Object item, int newSize) {
+        byte[][] newKeys = keys;
+        if (keys[place] != key) {
+            newKeys = keys.clone();
+            newKeys[place] = key;
+        }
+        Object[] newItems = items.clone();
+        newItems[place] = item;
+        return new KeyTree(newKeys, newItems, leaf, newSize);
+    }
+
+    /** Replaces a range of items by all items of another node of this level. */
+    private KeyTree splice(int from, int to, KeyTree other) {
+        return new KeyTree(
+                splice(keys, from, to, other.keys),
+                splice(items, from, to, other.items),
+                leaf,
+                size - sizeOf(from, to) + other.size);
+    }
+
+    private static <T> T[] splice(T[] array, int from, int to, T[] inserted) {
+        T[] result = Arrays.copyOf(array, array.length - (to - from) + inserted.length);
+        System.arraycopy(inserted, 0, result, from, inserted.length);
+        System.arraycopy(array, to, result, from + inserted.length, array.length - to);
+        return result;
+    }
+
+    /** Returns a parent of the two halves of this node. */
+    private KeyTree split() {
+        int middle = items.length / 2;
+        return parentOf(splice(middle, items.length, EMPTY), splice(0, middle, EMPTY));
+    }
+
+    private static KeyTree parentOf(KeyTree... children) {
+        byte[][] keys = new byte[children.length][];
+        int size = 0;
+        for (int i = 0; i < children.length; i++) {
+            keys[i] = children[i].keys[0];
+            size += children[i].size;
+        }
+        return new KeyTree(keys, Arrays.copyOf(children, children.length, Object[].class), false, size);
+    }
+
+    private int sizeOf(int from, int to) {
+        int sum = 0;
+        for (int i = from; i < to; i++) {
+            sum += leaf ? 1 : child(i).size;
+        }
+        return sum;
+    }
+
+    private KeyTree child(int place) {
+        return (KeyTree) items[place];
+    }
+
+    private int placeOfChild(byte[] key) {
+        int place = search(key);
+        return place < 0 ? Math.max(0, ~place - 1) : place;
+    }
+
+    /** The place of a key, or else the complement of the place where it belongs. */
+    private int search(byte[] key) {
+        int low = 0;
+        int high = keys.length;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            int order = Arrays.compareUnsigned(keys[middle], key);
+            if (order == 0) {
+                return middle;
+            } else if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return ~low;
+    }
+
+    /** Walks through ranks, and descends from the root once for each leaf. */
+    private static final class Cursor implements Iterator<KeyValue> {
+        private final KeyTree root;
+        private final int end;
+        private final int step;
+        private int rank;
+        private KeyTree node = EMPTY;
+
+        /** The rank of the first entry of {@link #node}. */
+        private int first;
+
+        Cursor(KeyTree root, int rank, int end, int step) {
+            this.root = root;
+            this.rank = rank;
+            this.end = end;
+            this.step = step;
+        }
+
+        @Override
+        public boolean hasNext() {
+            return rank != end;
+        }
+
+        @Override
+        public KeyValue next() {
+            if (!hasNext()) {
+                throw new NoSuchElementException();
+            }
+            if (rank < first || rank >= first + node.size) {
+                descend();
+            }
+            KeyValue entry = (KeyValue) node.items[rank - first];
+            rank += step;
+            return entry;
+        }
+
+        private void descend() {
+            node = root;
+            first = 0;
+            while (!node.leaf) {
+                int place = 0;
+                while (rank >= first + node.child(place).size) {
+                    first += node.child(place++).size;
+                }
+                node = node.child(place);
+            }
+        }
+    }
+}
