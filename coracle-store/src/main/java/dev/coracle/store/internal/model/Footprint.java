@@ -27,10 +27,13 @@ public record Footprint(long narrow, long wide, long padding) {
     private static final Footprint LEASE_NODE = objects(40, 56);
 
     /** An entry's share of a {@link KeyTree} whose nodes are as empty as they can be. */
-    private static final Footprint PLACE = objects(18, 28);
+    private static final Footprint PLACE = objects(28, 38);
 
-    /** A node of a {@link KeyTree} with {@link #USUAL_ITEMS}. */
-    private static final Footprint NODE = objects(256, 456);
+    /** A node of a {@link KeyTree} with {@link #USUAL_ITEMS}, without its keys and their hints. */
+    private static final Footprint NODE = objects(160, 272);
+
+    /** Those arrays, which a node shares with its earlier version unless keys come or go. */
+    private static final Footprint NODE_KEYS = objects(352, 448);
 
     private static final int USUAL_ITEMS = 24;
 
@@ -89,7 +92,7 @@ public record Footprint(long narrow, long wide, long padding) {
      * @param keysBefore the size of that tree
      */
     static Footprint ofRevision(List<Event> events, int keysBefore) {
-        Footprint sum = REVISION.plus(ofPaths(events.size(), keysBefore));
+        Footprint sum = REVISION.plus(ofPaths(events, keysBefore));
         for (Event event : events) {
             sum = sum.plus(ofEvent(event));
             KeyValue previous = event.previous();
@@ -117,13 +120,17 @@ public record Footprint(long narrow, long wide, long padding) {
     }
 
     /** The events between two trees share the nodes that they copy. */
-    private static Footprint ofPaths(int events, int keys) {
-        long sharing = Math.max(events, History.EVENTS_PER_DERIVED_TREE);
-        long copied = 1;
-        for (int nodes = keys / USUAL_ITEMS; nodes > 0; nodes /= USUAL_ITEMS) {
-            copied += Math.min(nodes + 1, sharing);
+    private static Footprint ofPaths(List<Event> events, int keys) {
+        long sharing = Math.max(events.size(), History.EVENTS_PER_DERIVED_TREE);
+        long nodes = 1;
+        for (int level = keys / USUAL_ITEMS; level > 0; level /= USUAL_ITEMS) {
+            nodes += Math.min(level + 1, sharing);
         }
-        Footprint all = NODE.times(copied * events);
+        long comeOrGo = 0;
+        for (Event event : events) {
+            comeOrGo += event.isDeletion() || event.previous() == null ? 1 : 0;
+        }
+        Footprint all = NODE.times(nodes * events.size()).plus(NODE_KEYS.times(nodes * comeOrGo));
         return objects(all.narrow / sharing, all.wide / sharing);
     }
 }

@@ -21,6 +21,9 @@ final class KeyTree {
     /** The lowest key of each item, ascending. */
     private final byte[][] keys;
 
+    /** The {@link KeyHints} of those keys. */
+    private final byte[] hints;
+
     /** The entries of a leaf, or else the children. Invariant: a child has from {@link #MIN_ITEMS} to {@link #MAX_ITEMS}. */
     private final Object[] items;
 
@@ -30,7 +33,12 @@ final class KeyTree {
     private final int size;
 
     private KeyTree(byte[][] keys, Object[] items, boolean leaf, int size) {
+        this(keys, KeyHints.of(keys), items, leaf, size);
+    }
+
+    private KeyTree(byte[][] keys, byte[] hints, Object[] items, boolean leaf, int size) {
         this.keys = keys;
+        this.hints = hints;
         this.items = items;
         this.leaf = leaf;
         this.size = size;
@@ -96,11 +104,16 @@ final class KeyTree {
         }
         int place = search(key);
         if (entry == null) {
-            return place < 0 ? this : splice(place, place + 1, EMPTY);
+            return place < 0 ? this : withEntries(place, splice(keys, place, place + 1, EMPTY.keys), splice(items, place, place + 1, EMPTY.items));
         }
         return place < 0
-                ? splice(~place, ~place, new KeyTree(new byte[][] {key}, new Object[] {entry}, true, 1))
+                ? withEntries(~place, splice(keys, ~place, ~place, new byte[][] {key}), splice(items, ~place, ~place, new Object[] {entry}))
                 : replace(place, key, entry, size);
+    }
+
+    /** This leaf after the entry at a place was inserted or removed. */
+    private KeyTree withEntries(int place, byte[][] newKeys, Object[] entries) {
+        return new KeyTree(newKeys, KeyHints.afterChange(hints, size, newKeys, place), entries, true, entries.length);
     }
 
     private KeyTree withChild(int place, KeyTree child) {
@@ -117,13 +130,13 @@ final class KeyTree {
 
     @SuppressWarnings("ReferenceEquality") // An equal array is replaced too, since only its entry pays for its memory.
     private KeyTree replace(int place, byte[] key, Object item, int newSize) {
-        byte[][] newKeys = keys;
-        if (keys[place] != key) {
-            newKeys = keys.clone();
-            newKeys[place] = key;
-        }
         Object[] newItems = items.clone();
         newItems[place] = item;
+        if (keys[place] == key) {
+            return new KeyTree(keys, hints, newItems, leaf, newSize);
+        }
+        byte[][] newKeys = keys.clone();
+        newKeys[place] = key;
         return new KeyTree(newKeys, newItems, leaf, newSize);
     }
 
@@ -176,22 +189,8 @@ final class KeyTree {
         return place < 0 ? Math.max(0, ~place - 1) : place;
     }
 
-    /** The place of a key, or else the complement of the place where it belongs. */
     private int search(byte[] key) {
-        int low = 0;
-        int high = keys.length;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            int order = Arrays.compareUnsigned(keys[middle], key);
-            if (order == 0) {
-                return middle;
-            } else if (order < 0) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return ~low;
+        return KeyHints.search(hints, keys, items.length, key);
     }
 
     /** Walks through ranks, and descends from the root once for each leaf. */

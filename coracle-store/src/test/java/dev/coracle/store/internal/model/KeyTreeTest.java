@@ -19,9 +19,14 @@ class KeyTreeTest {
     private final NavigableMap<byte[], KeyValue> expected = new TreeMap<>(Arrays::compareUnsigned);
     private KeyTree tree = KeyTree.EMPTY;
 
-    /** Its first byte is negative for half of the numbers. */
+    /** Has negative bytes, and runs of zeros that are longer than a hint or a prefix. Some keys begin with others. */
     private static byte[] key(int number) {
-        return new byte[] {(byte) (number >> 8), (byte) number};
+        int zeros = new int[] {0, 3, 12, 70}[number >> 8 & 3];
+        byte[] key = new byte[1 + zeros + ((number & 15) == 0 ? 0 : 1) + 1];
+        key[0] = (byte) (number >> 8);
+        key[1 + zeros] = (byte) (number & 0xf0);
+        key[key.length - 1] |= (byte) (number & 15);
+        return key;
     }
 
     /** A stride of 0 chooses the keys at random. The tree grows to four levels, and shrinks to nothing again. */
