@@ -74,6 +74,14 @@ public interface StateMachine {
         return true;
     }
 
+    /**
+     * Returns the first entry that the log should keep although a snapshot covers it, as long as the disk has room; by default
+     * none. The event loop's thread calls this, so it must be thread-safe and must not block.
+     */
+    default long firstNeededIndex() {
+        return Long.MAX_VALUE;
+    }
+
     /** Captures the state as of the last applied entry, to be written later. It must return quickly. */
     PinnedSnapshot snapshot();
 

@@ -190,7 +190,8 @@ public final class Loop extends NodeAgent {
 
         allowance = new LogAllowance(settings, store::spareBytes);
         var schedule = new SnapshotSchedule(settings, allowance, recovered);
-        compaction = new Compaction(settings, allowance, core, log, store, ticks, channels);
+        compaction =
+                new Compaction(settings, allowance, core, log, store, ticks, stateMachine::firstNeededIndex, channels);
         snapshots = new SnapshotCoordinator(
                 settings,
                 core,

@@ -8,6 +8,7 @@ import dev.coracle.node.internal.work.Channels;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Discards the log entries that a snapshot has made unnecessary. It keeps enough entries that a follower which is
@@ -26,6 +27,10 @@ public final class Compaction {
     private final StoredLog log;
     private final LogStore store;
     private final Ticks ticks;
+
+    /** Gives the first entry that the state machine wants kept. */
+    private final LongSupplier firstNeeded;
+
     private final AtomicLong releasableIndex;
     private final Runnable wakeStorage;
     private final SnapshotReceivers receivers;
@@ -59,6 +64,7 @@ public final class Compaction {
             StoredLog log,
             LogStore store,
             Ticks ticks,
+            LongSupplier firstNeeded,
             Channels channels) {
         this.settings = settings;
         this.allowance = allowance;
@@ -67,6 +73,7 @@ public final class Compaction {
         this.log = log;
         this.store = store;
         this.ticks = ticks;
+        this.firstNeeded = firstNeeded;
         this.releasableIndex = channels.releasableIndex();
         this.wakeStorage = channels.wakeStorage();
         this.receivers = new SnapshotReceivers(settings, ticks);
@@ -143,7 +150,8 @@ public final class Compaction {
         // a follower could pass the old "first" while still far behind. The next compaction would then discard entries
         // that it needs.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
-        long kept = first;
+        long needed = firstNeeded.getAsLong();
+        long kept = needed < first && store.spareBytes() > 0 ? Math.max(needed, log.firstIndex()) : first;
         for (Status.PeerProgress peer : status.progress()) {
             kept = keepFor(peer, kept, end);
         }
