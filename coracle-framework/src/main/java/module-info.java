@@ -10,4 +10,5 @@ module dev.coracle {
     requires static transitive org.jspecify;
 
     exports dev.coracle;
+    exports dev.coracle.effects;
 }

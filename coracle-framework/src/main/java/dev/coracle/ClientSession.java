@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.Once;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import java.time.Duration;
@@ -71,6 +72,17 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
         return commands.propose(command, timeout, window);
+    }
+
+    /** The key takes the place of a sequence number, so the command is no part of this session. */
+    @Override
+    public CompletableFuture<R> propose(C command, Once once) {
+        return propose(command, once, commands.timeout());
+    }
+
+    @Override
+    public CompletableFuture<R> propose(C command, Once once, Duration timeout) {
+        return commands.propose(command, once, timeout);
     }
 
     /** Closes the session for good, so that its place is free; done when it is. Commands under way may fail. */

@@ -1,9 +1,11 @@
 package dev.coracle;
 
+import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.BackupReceiver;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.OperatorCalls;
+import dev.coracle.internal.delivery.ControlClient;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.PendingRequests;
@@ -193,6 +195,11 @@ public final class ClusterClient implements AutoCloseable {
     /** Compares the members' states, as {@link Raft#verify} does. Fails with an {@link IOException} if no member answers. */
     public CompletableFuture<Verification> verify(Duration timeout) {
         return calls.verify(requests, timeout);
+    }
+
+    /** The effects of a cluster of single members. For a group of hosts, use {@link HostClient#effects}. */
+    public EffectsControl effects() {
+        return ControlClient.of(requests, null);
     }
 
     /** Promotes, demotes and removes members, as {@link Raft#change} does. */

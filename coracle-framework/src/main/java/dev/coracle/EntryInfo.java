@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.Effects;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +14,10 @@ public final class EntryInfo {
     private final long timeMillis;
     private final int requiredLevel;
 
-    private EntryInfo(long index, long timeMillis, int requiredLevel) {
+    private final @Nullable Effects<?> effects;
+
+    private EntryInfo(long index, long timeMillis, int requiredLevel, @Nullable Effects<?> effects) {
+        this.effects = effects;
         this.index = index;
         this.timeMillis = timeMillis;
         this.requiredLevel = requiredLevel;
@@ -21,12 +25,22 @@ public final class EntryInfo {
 
     /** An entry for tests of state machines; {@code time} is null for an entry without one. */
     public static EntryInfo of(long index, @Nullable Instant time) {
-        return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0);
+        return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0, null);
     }
 
     /** The same entry with another {@link #requiredLevel}. */
     public EntryInfo withRequiredLevel(int level) {
-        return level == requiredLevel ? this : new EntryInfo(index, timeMillis, level);
+        return level == requiredLevel ? this : new EntryInfo(index, timeMillis, level, effects);
+    }
+
+    /** The same entry with {@link #effects}. */
+    public EntryInfo withEffects(Effects<?> value) {
+        return new EntryInfo(index, timeMillis, requiredLevel, value);
+    }
+
+    /** What an {@code ActiveStateMachine} gets with this entry's command; empty for other machines. */
+    public Optional<Effects<?>> effects() {
+        return Optional.ofNullable(effects);
     }
 
     /** The entry's place in the log: greater than that of all commands before, and the same on every member. */

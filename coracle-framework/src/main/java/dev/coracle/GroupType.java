@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.Recipient;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
@@ -90,6 +91,11 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return type.name();
     }
 
+    /** The group or the set of shards of this type that has a name, as a recipient of messages. Call it after {@link #commandVersion}. */
+    public Recipient<C> recipient(String name) {
+        return new Recipient<>(name, name(), type.template().commands, type.template().commandVersion, -1);
+    }
+
     /** What the groups run, as {@link RaftBuilder#kind}. A group keeps the kind with which it was first declared. */
     public GroupType<C, R, S> kind(ClusterKind value) {
         return with(builder -> builder.kind(value));
@@ -108,6 +114,24 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     /** Tells which level of Coracle a command needs, as {@link RaftBuilder#commandLevel}. */
     public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandLevel(value));
+    }
+
+    /** The {@link RaftHostBuilder#applicationVersion} with which effects begin, as {@link RaftBuilder#effectsSince}. */
+    public GroupType<C, R, S> effectsSince(int value) {
+        return with(builder -> builder.effectsSince(value));
+    }
+
+    /**
+     * The limit on each group's effects, as {@link RaftBuilder#maxEffectBytes}. By default all groups of a host share a quarter of
+     * its heap, of which one part of one group gets a quarter at most.
+     */
+    public GroupType<C, R, S> maxEffectBytes(long value) {
+        return with(builder -> builder.maxEffectBytes(value));
+    }
+
+    /** How long a key is kept, as {@link RaftBuilder#keepKeys}. */
+    public GroupType<C, R, S> keepKeys(Duration value) {
+        return with(builder -> builder.keepKeys(value));
     }
 
     /** How large a command may be, as {@link RaftBuilder#maxEntryBytes}. */

@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.CatalogueState;
@@ -251,6 +252,11 @@ public final class HostClient implements AutoCloseable {
         return administration.verify(group, timeout);
     }
 
+    /** The effects of a group, such as {@code accounts/3}. Its requests fail with an {@link IOException} if there is no such group. */
+    public EffectsControl effects(String group) {
+        return administration.effects(group);
+    }
+
     /** Hands a group's leadership to its replica on a host, as {@link Raft#transferLeadership} does. */
     public CompletableFuture<@Nullable Void> transferLeadership(String group, long hostId) {
         return administration.transferLeadership(group, hostId);
@@ -280,7 +286,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException what the stream throws, or why a group has no backup
      */
     public void backup(OutputStream out) throws IOException {
-        new HostBackups(calls).writeAll(out);
+        new HostBackups(calls, nonces.get()).writeAll(out);
     }
 
     /**
@@ -290,12 +296,12 @@ public final class HostClient implements AutoCloseable {
      * @throws IllegalArgumentException if there is no group of such a name
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException {
-        new HostBackups(calls).write(groups, out);
+        new HostBackups(calls, nonces.get()).write(groups, out);
     }
 
     /** Writes a backup of one group, which may be a shard, in the format of {@link Raft#backup}. See {@link #backup}. */
     public void backupGroup(String name, OutputStream out) throws IOException {
-        new HostBackups(calls).writeGroup(name, out);
+        new HostBackups(calls, nonces.get()).writeGroup(name, out);
     }
 
     /**

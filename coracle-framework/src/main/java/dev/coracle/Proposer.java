@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.Once;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -27,4 +28,24 @@ public interface Proposer<C, R extends @Nullable Object> {
      * @throws IllegalArgumentException if the codec refuses the command
      */
     CompletableFuture<R> propose(C command, Duration timeout);
+
+    /**
+     * Replicates a command unless one with its key has been applied; otherwise as {@link #propose(Object)}. After a failure it can
+     * be repeated through any member or client, and then gives the first result. All members need this level of Coracle.
+     *
+     * @throws UnsupportedOperationException by default; Coracle's own proposers implement it
+     */
+    default CompletableFuture<R> propose(C command, Once once) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not take commands with keys");
+    }
+
+    /**
+     * The same within a time, which should be well below {@code keepKeys}.
+     *
+     * @param timeout how long it may take, greater than 0
+     * @throws UnsupportedOperationException by default; Coracle's own proposers implement it
+     */
+    default CompletableFuture<R> propose(C command, Once once, Duration timeout) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not take commands with keys");
+    }
 }

@@ -1,11 +1,15 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Once;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.delivery.ControlClient;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.hosted.PendingReplica;
 import dev.coracle.internal.hosted.ReplicaCalls;
@@ -111,6 +115,16 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public CompletableFuture<R> propose(C command, Duration timeout) {
         GroupEngine<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.commands().propose(command, timeout);
+    }
+
+    @Override
+    public CompletableFuture<R> propose(C command, Once once) {
+        return propose(command, once, timeout());
+    }
+
+    @Override
+    public CompletableFuture<R> propose(C command, Once once, Duration timeout) {
+        return request(engine -> engine.commands().propose(command, once, timeout));
     }
 
     /**
@@ -356,6 +370,16 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
             request.failed(Replies.refused("a cluster of raft-rs's dialect cannot be verified"));
         }
         return promise;
+    }
+
+    /** The pending effects as this member has them, without waiting. Only the leader knows why they are pending. */
+    public EffectsStatus effectsStatus() {
+        return engine().effects().status();
+    }
+
+    /** What an operator can do about this group's effects. */
+    public EffectsControl effects() {
+        return ControlClient.of(engine().requests(), engine().effects().control());
     }
 
     /** Hands leadership to a voter; done when it leads. Nothing is done if it leads already. */

@@ -1,12 +1,15 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.host.HostEngine;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TopicPublisher;
 import dev.coracle.internal.world.RealThreads;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
@@ -15,10 +18,13 @@ import io.grpc.ServerCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -519,6 +525,58 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
+    /**
+     * Publishes the events of a topic while this member leads. Every member needs one for each topic: the events of a topic without
+     * one wait, and are a warning.
+     *
+     * @throws IllegalArgumentException if the topic has a publisher already
+     */
+    public <T> RaftBuilder<C, R, S> publisher(Topic<T> topic, Publisher<T> publisher) {
+        Map<String, TopicPublisher<?>> all = new TreeMap<>(settings.publishers);
+        TopicPublisher<?> earlier =
+                all.put(topic.name(), new TopicPublisher<>(topic, Objects.requireNonNull(publisher, "publisher")));
+        settings.require(
+                earlier == null,
+                "publisher",
+                '"' + topic.name() + '"',
+                "has one already; give each topic one publisher");
+        settings.publishers = Collections.unmodifiableMap(all);
+        return this;
+    }
+
+    /**
+     * The {@link #applicationVersion} in which the machine became an {@link ActiveStateMachine}. Its effects begin when all members
+     * have that version, and older ones can neither start nor join from then on. Keep the value in later versions. The default, 0,
+     * is for an application that has always had effects.
+     */
+    public RaftBuilder<C, R, S> effectsSince(int value) {
+        settings.require(value >= 0, "effectsSince", value, "must not be negative");
+        settings.effectsSince = value;
+        return this;
+    }
+
+    /**
+     * How much of the heap the pending events and messages may take, and as much again the timers, and the keys. Beyond it the leader
+     * refuses commands, or new keys, as {@link RaftException.Kind#OVERLOADED}. Each counts with 100 to 300 bytes beside its content.
+     * Greater than 0; by default an eighth of the heap.
+     */
+    public RaftBuilder<C, R, S> maxEffectBytes(long value) {
+        settings.require(value > 0, "maxEffectBytes", value, "must be greater than 0");
+        settings.maxEffectBytes = value;
+        return this;
+    }
+
+    /** How long a {@linkplain Once key} is kept, by the leader's clock. From a millisecond to 365 days, default 10 minutes. */
+    public RaftBuilder<C, R, S> keepKeys(Duration value) {
+        settings.require(
+                value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(Duration.ofDays(365)) <= 0,
+                "keepKeys",
+                value,
+                "must be from a millisecond to 365 days");
+        settings.keepKeys = value;
+        return this;
+    }
+
     /** Hears of leadership, of the members and of this member's end. May be called several times, for several listeners. */
     public RaftBuilder<C, R, S> listener(RaftListener value) {
         settings.listeners.add(Objects.requireNonNull(value, "listener"));
@@ -652,7 +710,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         Settings<C, R, S> checked = settings.copy();
         checked.applied = observer;
         checked.check();
-        if (checked.isOnDisk()) {
+        if (checked.isOnDisk() || checked.hasEffects()) {
             // It must not adopt the dialect of a cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }

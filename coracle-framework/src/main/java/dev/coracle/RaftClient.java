@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.Once;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.OperatorCalls;
@@ -272,6 +273,16 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
         return commands.propose(command, timeout);
+    }
+
+    @Override
+    public CompletableFuture<R> propose(C command, Once once) {
+        return propose(command, once, commands.timeout());
+    }
+
+    @Override
+    public CompletableFuture<R> propose(C command, Once once, Duration timeout) {
+        return commands.propose(command, once, timeout);
     }
 
     /**

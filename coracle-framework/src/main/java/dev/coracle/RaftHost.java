@@ -253,7 +253,8 @@ public final class RaftHost implements AutoCloseable {
      * @throws RaftException if the hosts or a group have no leader, or a replica does not run here
      */
     public void backup(OutputStream out) throws IOException, StorageException {
-        HostBackup.of(readCatalogue()).write(this::backupGroup, out);
+        CatalogueState catalogue = readCatalogue();
+        backup(catalogue, HostBackup.of(catalogue), out);
     }
 
     /**
@@ -263,7 +264,17 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if there is no group of such a name
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException, StorageException {
-        HostBackup.of(readCatalogue(), groups).write(this::backupGroup, out);
+        CatalogueState catalogue = readCatalogue();
+        backup(catalogue, HostBackup.of(catalogue, groups), out);
+    }
+
+    private void backup(CatalogueState catalogue, HostBackup head, OutputStream out)
+            throws IOException, StorageException {
+        if (host.replicas().hasEffects() && head.groups().size() > 1) {
+            host.backupAtOneMoment(catalogue, head, out);
+        } else {
+            head.write(this::backupGroup, out);
+        }
     }
 
     private CatalogueState readCatalogue() {

@@ -1,6 +1,8 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Topic;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
@@ -206,6 +208,12 @@ public final class RaftHostBuilder {
     /** Skips a command that stops a state machine; the cluster id in the argument selects the group. See {@link RaftBuilder#skipEntry}. */
     public RaftHostBuilder skipEntry(String entry) {
         root.skipEntry(entry);
+        return this;
+    }
+
+    /** Publishes a topic for all groups that this host leads, as {@link RaftBuilder#publisher}. Up to eight of them call it at once. */
+    public <T> RaftHostBuilder publisher(Topic<T> topic, Publisher<T> publisher) {
+        root.publisher(topic, publisher);
         return this;
     }
 

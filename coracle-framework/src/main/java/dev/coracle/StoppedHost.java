@@ -51,7 +51,7 @@ public final class StoppedHost implements AutoCloseable {
     /** A backup that is to be restored. Its stream stays open. */
     public static final class Source {
         private interface Addition {
-            void to(HostRestore restore, World world) throws IOException, StartException;
+            void to(HostRestore restore, World world, boolean publishes) throws IOException, StartException;
         }
 
         private final Addition addition;
@@ -62,7 +62,7 @@ public final class StoppedHost implements AutoCloseable {
 
         /** The groups in a backup of a host, with the names and types that they had. */
         public static Source host(InputStream backup) {
-            return new Source((restore, world) -> restore.addHost(backup));
+            return new Source((restore, world, publishes) -> restore.addHost(backup, publishes));
         }
 
         /**
@@ -71,8 +71,13 @@ public final class StoppedHost implements AutoCloseable {
          */
         public static Source group(String name, GroupType<?, ?, ?> type, InputStream backup) {
             GroupNames.require("name", name);
-            return new Source(
-                    (restore, world) -> restore.addGroup(name, traitsOf(type.settings(), name, world), backup));
+            return new Source((restore, world, publishes) ->
+                    restore.addGroup(name, traitsOf(type.settings(), name, world), backup, publishes));
+        }
+
+        /** The same source, whose groups publish their events at once. Otherwise they wait for {@link EffectsControl#releasePublishers}. */
+        public Source publishing() {
+            return new Source((restore, world, publishes) -> addition.to(restore, world, true));
         }
 
         private static GroupTraits traitsOf(TypeSettings<?, ?, ?> type, String name, World world) {
@@ -162,7 +167,7 @@ public final class StoppedHost implements AutoCloseable {
             throws StartException, IOException, StorageException {
         HostRestore restore = new HostRestore(world, revisions);
         for (Source source : sources) {
-            source.addition.to(restore, world);
+            source.addition.to(restore, world, false);
         }
         restore.run(path);
     }

@@ -14,6 +14,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.StoredMembers;
+import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberContext;
@@ -359,6 +360,27 @@ public final class StoppedMember implements AutoCloseable {
             throw ClusterFile.ioFailure("read", directory.path(), e);
         }
         beginCluster(entries, clusterId);
+    }
+
+    /**
+     * Lets a cluster that was restored or recovered here publish its events at once, as {@link EffectsControl#releasePublishers}
+     * does later. Does nothing if it has no effects.
+     *
+     * @throws StartException if the member is not the only one of its cluster
+     */
+    public void releasePublishers() throws StartException, StorageException {
+        if (!members().equals(List.of(id()))) {
+            throw new StartException(
+                    StartException.Kind.REFUSED,
+                    directory.path() + " has the members " + members()
+                            + "; start them, and release the publishers with `cluster effects --release`");
+        }
+        ClusterFile current = directory.member();
+        if (current.floor().covers(Version.EFFECTS)) {
+            long term = Math.max(recovered.hardState().term(), last.term()) + 1;
+            commit(List.of(new Entry(
+                    term, last.index() + 1, EntryType.NORMAL, new EffectEntry.Release(current.clusterId()).encode())));
+        }
     }
 
     private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)

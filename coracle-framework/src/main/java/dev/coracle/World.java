@@ -74,6 +74,14 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
+         * Runs the publisher of one topic, which may block. It must not block or run a task directly. By default this is {@link
+         * #dependents}, as suits a simulation.
+         */
+        default Executor publishers(String topic) {
+            return dependents();
+        }
+
+        /**
          * The same threads, but with {@link #dependents} that the application's callbacks do not share. For the member or
          * client of a library, such as the store, whose own steps must not wait for those. By default these threads, as suits
          * a simulation.

@@ -71,6 +71,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "future",
                         "state",
                         "catalogue",
+                        "effect",
                         "checkpoint",
                         "directory",
                         "rpc",
@@ -78,6 +79,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "request",
                         "version",
                         "command",
+                        "delivery",
                         "route",
                         "read",
                         "status",
@@ -92,7 +94,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "member",
                         "placement",
                         "hosted",
-                        "host"));
+                        "host"),
+                List.of(root + ".effects"));
     }
 
     static PackageOrder ofTransport(String root) {
@@ -135,7 +138,17 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         return new PackageOrder(
                 root + ".testkit",
                 List.of("Simulation", "SimulatedCluster", "SimulatedHosts", "SimulatedStore"),
-                List.of("base", "world", "fault", "check", "application", "store", "cluster", "nemesis", "run"));
+                List.of(
+                        "base",
+                        "world",
+                        "fault",
+                        "check",
+                        "application",
+                        "store",
+                        "effects",
+                        "cluster",
+                        "nemesis",
+                        "run"));
     }
 
     static PackageOrder ofServer(String root) {

@@ -308,7 +308,9 @@ record Rules(String root) {
             architecture = architecture
                     .layer(module.name())
                     .definedBy(
-                            root + module.packages(), root + module.packages().replace("..", "") + ".internal..");
+                            root + module.packages(),
+                            root + module.packages().replace("..", "") + ".internal..",
+                            root + module.packages().replace("..", "") + ".effects");
         }
         for (Module module : MODULES) {
             architecture = module.uses().length == 0

@@ -53,6 +53,10 @@ public record BackupHead(
                 timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind);
     }
 
+    BackupHead endingAt(long index) {
+        return new BackupHead(timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, index, kind);
+    }
+
     byte[] encode() {
         ConfState members = snapshot.confState();
         ByteWriter out = new ByteWriter()

@@ -15,6 +15,7 @@ import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberContext;
@@ -41,10 +42,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /** Founds a cluster of one host from backups. Used once: add the backups, then {@link #run}. */
 public final class HostRestore {
@@ -60,26 +63,29 @@ public final class HostRestore {
     /** The stream of each group, in the order of reading. Groups may share a stream. */
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
+    /** The groups whose publishers are released. */
+    private final Set<String> publishing = new HashSet<>();
+
     public HostRestore(World world, StoreRevisions revisions) {
         this.world = world;
         this.revisions = revisions;
     }
 
     /** Adds the groups of a {@link HostBackup}, and reads its header. */
-    public void addHost(InputStream backup) throws IOException, StartException {
+    public void addHost(InputStream backup, boolean publishes) throws IOException, StartException {
         HostBackup head = HostBackup.read(backup);
         for (Declaration declared : head.declarations()) {
             declare(declared);
         }
         for (String group : head.groups()) {
-            add(group, backup);
+            add(group, backup, publishes);
         }
     }
 
     /** Adds a single group with its {@link Backup}. */
-    public void addGroup(String name, GroupTraits traits, InputStream backup) throws StartException {
+    public void addGroup(String name, GroupTraits traits, InputStream backup, boolean publishes) throws StartException {
         declare(new Declaration(name, 0, traits, 0));
-        add(name, backup);
+        add(name, backup, publishes);
     }
 
     private void declare(Declaration declared) throws StartException {
@@ -90,7 +96,10 @@ public final class HostRestore {
         }
     }
 
-    private void add(String group, InputStream backup) throws StartException {
+    private void add(String group, InputStream backup, boolean publishes) throws StartException {
+        if (publishes) {
+            publishing.add(group);
+        }
         if (streams.putIfAbsent(group, backup) != null) {
             throw refused("the group \"" + group + "\" is in two backups: leave one out");
         }
@@ -123,8 +132,10 @@ public final class HostRestore {
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
                     GroupRow row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
                     try {
-                        Version needed =
-                                writer.restore(row, reader == null ? new Backup.Reader(next.getValue()) : reader);
+                        Version needed = writer.restore(
+                                row,
+                                reader == null ? new Backup.Reader(next.getValue()) : reader,
+                                publishing.contains(row.name()));
                         required = required.max(new Version(needed.level(), false, needed.application()));
                     } catch (IOException e) {
                         throw new IOException("group \"" + row.name() + "\" cannot be restored: " + e, e);
@@ -177,7 +188,8 @@ public final class HostRestore {
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes a group's replica, and returns the version that its backup requires. */
-        Version restore(GroupRow row, Backup.Reader reader) throws IOException, StartException, StorageException {
+        Version restore(GroupRow row, Backup.Reader reader, boolean publishes)
+                throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();
             GroupTraits traits = row.traits();
             LogStore log = files.openLog(key);
@@ -206,6 +218,14 @@ public final class HostRestore {
             if (small != null) {
                 small.readSnapshot(snapshots, reader.head().snapshot());
                 commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
+            } else if (publishes && restored.required().covers(Version.EFFECTS)) {
+                commit(
+                        log,
+                        new Entry(
+                                last.term(),
+                                last.index() + 1,
+                                EntryType.NORMAL,
+                                new EffectEntry.Release(row.clusterId()).encode()));
             }
             return restored.required();
         }

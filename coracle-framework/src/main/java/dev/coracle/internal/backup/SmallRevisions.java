@@ -5,6 +5,7 @@ import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.Pieces;
 import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -15,6 +16,7 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -65,7 +67,9 @@ public final class SmallRevisions {
     }
 
     private void read(DataInputStream in) throws IOException {
-        var unused = SnapshotHead.read(in);
+        if (SnapshotHead.read(in).effects()) {
+            Pieces.readFrom(in).transferTo(OutputStream.nullOutputStream());
+        }
         if (!Arrays.equals(in.readNBytes(SNAPSHOT_MAGIC.length), SNAPSHOT_MAGIC)) {
             otherApplication = true;
             return;

@@ -7,6 +7,8 @@ public final class GroupNames {
     private static final int MAX_CHARS = 100;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
 
+    private static final Pattern GROUP = Pattern.compile(NAME.pattern() + "(/\\d{1,9})?");
+
     private GroupNames() {}
 
     /**
@@ -26,5 +28,22 @@ public final class GroupNames {
     /** The name of the group that is one shard of a set. No application can choose such a name. */
     public static String shard(String set, int number) {
         return set + "/" + number;
+    }
+
+    /** The name of a shard's set, or that of any other group itself. */
+    public static String setOf(String group) {
+        int slash = group.indexOf('/');
+        return slash < 0 ? group : group.substring(0, slash);
+    }
+
+    /** The number of a shard; 0 for any other group. */
+    public static int numberOf(String group) {
+        int slash = group.indexOf('/');
+        return slash < 0 ? 0 : Integer.parseInt(group.substring(slash + 1));
+    }
+
+    /** Whether a text is a valid name of a group, which may be a shard. */
+    public static boolean isGroup(String text) {
+        return setOf(text).length() <= MAX_CHARS && GROUP.matcher(text).matches();
     }
 }

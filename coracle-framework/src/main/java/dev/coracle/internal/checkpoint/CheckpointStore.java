@@ -95,7 +95,9 @@ public final class CheckpointStore implements SnapshotStore {
             }
             checkpoints.suspects().check(checkpoint);
             held = true;
-            return new CheckpointSource(snap.metadata(), manifest, checkpoint, hold);
+            Source opened = new CheckpointSource(snap, manifest, checkpoint, hold);
+            snap = manifest.hasEffects() ? null : snap;
+            return opened;
         } catch (IOException e) {
             throw new StorageException(
                     "the snapshot at index " + id.index() + ": " + e.getMessage()
@@ -143,13 +145,18 @@ public final class CheckpointStore implements SnapshotStore {
 
     private final class CheckpointSource implements Source {
         private final SnapshotMetadata metadata;
+
+        /** The file with the manifest; null if that is in memory as a whole. */
+        private final @Nullable Source snap;
+
         private final Manifest manifest;
         private final Checkpoint checkpoint;
         private final Checkpoints.Hold hold;
         private volatile @Nullable Packer packer;
 
-        CheckpointSource(SnapshotMetadata metadata, Manifest manifest, Checkpoint checkpoint, Checkpoints.Hold hold) {
-            this.metadata = metadata;
+        CheckpointSource(Source file, Manifest manifest, Checkpoint checkpoint, Checkpoints.Hold hold) {
+            this.metadata = file.metadata();
+            this.snap = manifest.hasEffects() ? file : null;
             this.manifest = manifest;
             this.checkpoint = checkpoint;
             this.hold = hold;
@@ -167,7 +174,7 @@ public final class CheckpointStore implements SnapshotStore {
 
         @Override
         public InputStream data() {
-            InputStream head = new ByteArrayInputStream(manifest.bytes());
+            InputStream head = snap == null ? new ByteArrayInputStream(manifest.bytes()) : snap.data();
             if (!whole) {
                 return head;
             }
@@ -180,6 +187,7 @@ public final class CheckpointStore implements SnapshotStore {
         @Override
         public void close() {
             closeQuietly(packer);
+            closeQuietly(snap);
             releaser.execute(hold::close);
         }
     }

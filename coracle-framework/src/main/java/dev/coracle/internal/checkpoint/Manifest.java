@@ -1,5 +1,6 @@
 package dev.coracle.internal.checkpoint;
 
+import dev.coracle.internal.state.Pieces;
 import dev.coracle.internal.state.SnapshotHead;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What precedes the files in a snapshot's stream: the head and the {@link FileList}. It is collected from pieces of any size.
- * For another kind of snapshot it ends after the head's version.
+ * For another kind of snapshot it ends after the head's version. The effects between the two are only counted, since they may be large.
  */
 final class Manifest {
     private static final int SECTIONS = SnapshotHead.SECTIONS + 1;
@@ -26,6 +27,12 @@ final class Manifest {
     private int fields;
 
     private @Nullable FileList files;
+
+    /** The size of the head if effects follow it; otherwise -1. */
+    private int effectsAt = -1;
+
+    private final Pieces.Scanner effects = new Pieces.Scanner();
+    private long effectBytes;
 
     static Manifest read(InputStream snapshot) throws IOException {
         Manifest manifest = new Manifest();
@@ -45,7 +52,14 @@ final class Manifest {
     }
 
     private int missing() {
-        return fieldEnd - bytes.size();
+        if (isAtEffects()) {
+            return effects.missing();
+        }
+        return (effectsAt > bytes.size() ? effectsAt : fieldEnd) - bytes.size();
+    }
+
+    private boolean isAtEffects() {
+        return bytes.size() == effectsAt && effects.missing() > 0;
     }
 
     /** Throws if a stream must not end here. */
@@ -60,7 +74,12 @@ final class Manifest {
         int taken = 0;
         while (taken < length && !isComplete()) {
             int count = Math.min(length - taken, missing());
-            bytes.write(source, offset + taken, count);
+            if (isAtEffects()) {
+                effects.take(source, offset + taken, count);
+                effectBytes += count;
+            } else {
+                bytes.write(source, offset + taken, count);
+            }
             taken += count;
             while (isComplete() && maybeContinue()) {
                 fields++;
@@ -80,6 +99,9 @@ final class Manifest {
         if (fields <= SECTIONS) {
             int length = ByteBuffer.wrap(all).getInt(all.length - Integer.BYTES);
             SnapshotHead.requireSectionSize("section " + fields, length);
+            if (fields == SnapshotHead.SECTIONS && SnapshotHead.hasEffects(all)) {
+                effectsAt = fieldEnd + length;
+            }
             fieldEnd += length + (fields < SECTIONS ? Integer.BYTES : 0);
             return true;
         }
@@ -89,12 +111,17 @@ final class Manifest {
         return false;
     }
 
+    boolean hasEffects() {
+        return effectsAt >= 0;
+    }
+
+    /** The manifest without its effects. */
     byte[] bytes() {
         return bytes.toByteArray();
     }
 
-    int size() {
-        return bytes.size();
+    long size() {
+        return bytes.size() + effectBytes;
     }
 
     /** The list; null for another kind of snapshot, or until the manifest is complete. */

@@ -1,8 +1,11 @@
 package dev.coracle.internal.client;
 
+import static dev.coracle.internal.backup.FetchedData.await;
+
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.FetchedData;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -10,19 +13,16 @@ import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.node.StorageException;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** The data of a backup, which a client fetches from a {@link BackupSender} one piece at a time. */
-public final class BackupReceiver extends InputStream {
+/** A client's side of a {@link BackupSender}. */
+public final class BackupReceiver {
     private static final Duration PIECE_TIMEOUT = Duration.ofMinutes(1);
 
     /**
@@ -32,18 +32,7 @@ public final class BackupReceiver extends InputStream {
      */
     private record Session(MembersReply member, @Nullable String group, long number, BackupHead head) {}
 
-    private final OperatorCalls calls;
-    private final Session session;
-    private long remainingBytes;
-    private byte[] piece = {};
-    private int position;
-    private boolean ended;
-
-    private BackupReceiver(OperatorCalls calls, Session session) {
-        this.calls = calls;
-        this.session = session;
-        this.remainingBytes = session.head.dataBytes();
-    }
+    private BackupReceiver() {}
 
     /** Fetches a backup from any member, and writes it. Blocks the calling thread. */
     public static void receive(OperatorCalls calls, OutputStream out) throws IOException {
@@ -51,7 +40,7 @@ public final class BackupReceiver extends InputStream {
         if (session.member.list().isFromOlderMember()) {
             // An older member catches up with the leader, but may then return a snapshot that it began earlier.
             // Its next snapshot begins after that one, and is returned once the first has been read to its end.
-            new BackupReceiver(calls, session).transferTo(OutputStream.nullOutputStream());
+            dataOf(calls, session).transferTo(OutputStream.nullOutputStream());
             MembersReply member = session.member;
             session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
         }
@@ -78,7 +67,7 @@ public final class BackupReceiver extends InputStream {
 
     private static void write(OperatorCalls calls, Session session, String kind, OutputStream out) throws IOException {
         try {
-            Backup.write(session.head.withKind(kind), new BackupReceiver(calls, session), entries -> {}, out);
+            Backup.write(session.head.withKind(kind), dataOf(calls, session), entries -> {}, out);
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -101,51 +90,14 @@ public final class BackupReceiver extends InputStream {
         return out.int64(number).int64(timeout.toNanos()).toByteArray();
     }
 
-    /** Waits for a promise, which lets simulated time pass. */
-    static <T> T await(CompletableFuture<T> promise) throws IOException {
-        try {
-            return promise.get();
-        } catch (ExecutionException e) {
-            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            throw new IOException(cause.getMessage(), cause);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("the thread was interrupted", e);
-        }
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
-
-    @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
-        if (position == piece.length && !ended) {
-            fetch();
-        }
-        if (position == piece.length) {
-            return -1;
-        }
-        int count = Math.min(length, piece.length - position);
-        System.arraycopy(piece, position, target, offset, count);
-        position += count;
-        return count;
-    }
-
-    private void fetch() throws IOException {
+    private static InputStream dataOf(OperatorCalls calls, Session session) {
         MembersReply member = session.member;
         byte[] request = request(session.group, session.number, PIECE_TIMEOUT);
         int kind = session.group == null ? CallKind.BACKUP : CallKind.GROUP_BACKUP;
-        piece = await(calls.run(
-                PIECE_TIMEOUT, () -> calls.call(member.clusterId(), member.address(), kind, request, PIECE_TIMEOUT)));
-        position = 0;
-        remainingBytes -= piece.length;
-        // Only a short piece, which may be empty, ends the member's session.
-        ended = piece.length < BackupSender.PIECE_BYTES;
-        if (remainingBytes < 0 || (ended && remainingBytes > 0)) {
-            throw new EOFException(member.address() + ": the snapshot does not have the announced length");
-        }
+        return new FetchedData(
+                session.head.dataBytes(),
+                () -> await(calls.run(
+                        PIECE_TIMEOUT,
+                        () -> calls.call(member.clusterId(), member.address(), kind, request, PIECE_TIMEOUT))));
     }
 }

@@ -3,6 +3,8 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.Verification;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
@@ -10,6 +12,8 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.delivery.ControlClient;
+import dev.coracle.internal.delivery.ControlTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.PendingRequests;
@@ -135,6 +139,24 @@ public final class GroupAdministration {
                     .run(group.members(), completing(result, requests));
             return result.thenApply(found -> byHosts(found, group.row()));
         });
+    }
+
+    public EffectsControl effects(String name) {
+        return new ControlClient(
+                new ControlClient.Sender() {
+                    @Override
+                    public <T extends @Nullable Object> CompletableFuture<T> send(
+                            ControlTask task, Function<EffectsStatus, T> result) {
+                        long deadlineNanos = innerDeadline(calls.timeout());
+                        return run(name, calls.timeout(), group -> {
+                            PendingRequests requests = groups.forOperator(group.row());
+                            CompletableFuture<EffectsStatus> status = new CompletableFuture<>();
+                            new Attempt<>(requests.route(), task, deadlineNanos, completing(status, requests)).begin();
+                            return status.thenApply(result);
+                        });
+                    }
+                },
+                null);
     }
 
     /** Leaves time for a step to fail with its own reason before the whole request times out. */

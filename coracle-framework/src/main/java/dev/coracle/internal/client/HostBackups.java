@@ -1,8 +1,10 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Member;
+import dev.coracle.internal.backup.CatalogueReply;
+import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.FetchedData;
 import dev.coracle.internal.backup.HostBackup;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
@@ -26,18 +28,30 @@ public final class HostBackups {
     /** The addresses of the hosts, beginning with the one that delivered last. */
     private final List<String> hosts = new ArrayList<>();
 
-    /** Asks for the hosts and their groups. */
-    public HostBackups(OperatorCalls calls) throws IOException {
+    /** Whether groups may have sent each other messages. */
+    private final boolean hasEffects;
+
+    private final long number;
+
+    /**
+     * Asks for the hosts and their groups.
+     *
+     * @param number random, to tell this backup from others
+     */
+    public HostBackups(OperatorCalls calls, long number) throws IOException {
+        this.number = number;
         Duration timeout = calls.timeout();
         this.calls = calls;
         MembersReply found = await("finding a host", calls.run(timeout, calls::find));
-        byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
-        catalogue = await(
+        byte[] request = CatalogueReply.request(Attempt.forwardedTimeout(timeout.toNanos()));
+        CatalogueReply reply = await(
                 "reading the list of groups",
                 calls.run(
                         timeout,
                         () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
-                                .thenApply(Calls.decoding(found.address(), CatalogueState::decode))));
+                                .thenApply(Calls.decoding(found.address(), CatalogueReply::decode))));
+        catalogue = reply.catalogue();
+        hasEffects = reply.hasEffects();
         hosts.add(found.address());
         found.list().members().stream()
                 .map(Member::address)
@@ -47,7 +61,7 @@ public final class HostBackups {
 
     private <T> T await(String step, CompletableFuture<T> answer) throws IOException {
         try {
-            return BackupReceiver.await(answer);
+            return FetchedData.await(answer);
         } catch (IOException e) {
             throw new IOException(
                     e.getMessage() + " (" + step + ", for which "
@@ -62,10 +76,34 @@ public final class HostBackups {
 
     public void write(Collection<String> groups, OutputStream out) throws IOException {
         try {
-            HostBackup.of(catalogue, groups).write(this::writeGroup, out);
+            HostBackup head = HostBackup.of(catalogue, groups);
+            if (hasEffects && head.groups().size() > 1) {
+                new ConsistentBackup(catalogue, answeringHosts(), number).write(head, out);
+            } else {
+                head.write(this::writeGroup, out);
+            }
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    private List<ConsistentBackup.Host> answeringHosts() {
+        List<ConsistentBackup.Host> found = new ArrayList<>();
+        for (CompletableFuture<MembersReply> reply :
+                hosts.stream().map(calls::ask).toList()) {
+            try {
+                found.add(hostAt(FetchedData.await(reply)));
+            } catch (IOException e) {
+                // Another host may run its groups.
+            }
+        }
+        return found;
+    }
+
+    private ConsistentBackup.Host hostAt(MembersReply host) {
+        return request -> calls.run(
+                OperatorCalls.SNAPSHOT_TIMEOUT,
+                () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode()));
     }
 
     /** Only a host that does not answer, or does not run the group, is passed over: a snapshot may be what stops a replica. */
@@ -79,7 +117,7 @@ public final class HostBackups {
         for (String address : List.copyOf(hosts)) {
             MembersReply host;
             try {
-                host = BackupReceiver.await(calls.ask(address));
+                host = FetchedData.await(calls.ask(address));
             } catch (IOException e) {
                 reasons.add(address + ": " + e.getMessage());
                 continue;

@@ -4,7 +4,9 @@ import dev.coracle.Applied;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.SessionId;
+import dev.coracle.effects.Once;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
@@ -14,12 +16,15 @@ import dev.coracle.internal.request.SessionReply;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -68,29 +73,51 @@ public final class CommandSender<C, R extends @Nullable Object> {
     // ---- commands
 
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        return send(command, timeout, data -> new ProposeTask<>(data, options.results));
+        return send(command, timeout, (data, needed) -> new ProposeTask<>(data, needed, options.results));
     }
 
     public CompletableFuture<Applied<R>> proposeWithIndex(C command, Duration timeout) {
-        return send(command, timeout, data -> new ProposeWithIndexTask<>(data, options.results));
+        return send(command, timeout, (data, needed) -> new ProposeWithIndexTask<>(data, needed, options.results));
     }
 
     /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            C command, Duration timeout, Function<byte[], LeaderTask<T>> task) {
+            C command, Duration timeout, BiFunction<byte[], Version, LeaderTask<T>> task) {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
             return requests.failed(requests.exception(refusal));
         }
-        LeaderTask<T> proposal = task.apply(options.format.wrap(bytes));
         Version needed = options.needs.apply(command);
+        return send(task.apply(options.format.wrap(bytes), needed), needed, bytes.length, timeout);
+    }
+
+    /** Replicates a command unless one with its key has been applied. */
+    public CompletableFuture<R> propose(C command, Once once, Duration timeout) {
+        byte[] key = once.key().getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = options.format.commandCodec(options.commands).encode(command);
+        Failure refusal = refusal(command, bytes);
+        if (refusal == null && !(options.format instanceof NativeFormat)) {
+            refusal = Replies.refused("key: a cluster of raft-rs's dialect has none; propose the command without it");
+        } else if (refusal == null && bytes.length + key.length > Math.max(options.maxEntryBytes, Once.MAX_BYTES * 2)) {
+            refusal = tooLarge("command and key", bytes.length + key.length);
+        }
+        if (refusal != null) {
+            return requests.failed(requests.exception(refusal));
+        }
+        Version needed = options.needs.apply(command).max(Version.EFFECTS);
+        byte[] data = new EffectEntry.Keyed(0, key, bytes).encode();
+        return send(new KeyedProposeTask<>(data, needed, options.results), needed, data.length, timeout);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> send(
+            LeaderTask<T> proposal, Version needed, int bytes, Duration timeout) {
         if (needed.isNone()) {
-            return requests.send(proposal, bytes.length, timeout);
+            return requests.send(proposal, bytes, timeout);
         }
         long deadlineNanos = requests.deadline(timeout);
         Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> pending = requests.newCommand(promise, bytes.length);
+        PendingRequests.Request<T> pending = requests.newCommand(promise, bytes);
         if (pending.tryAdmit()) {
             gate.pass(
                     needed,
@@ -108,14 +135,14 @@ public final class CommandSender<C, R extends @Nullable Object> {
     public CompletableFuture<R> query(Route route, C query, Duration timeout, boolean mayWait) {
         byte[] bytes = options.commands.encode(query);
         return bytes.length > options.maxEntryBytes
-                ? requests.failed(requests.exception(tooLarge(bytes)))
+                ? requests.failed(requests.exception(tooLarge("command", bytes.length)))
                 : requests.send(route, new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
     }
 
     /** The reason why a command must not enter the log, or null if it is valid. */
     private @Nullable Failure refusal(C command, byte[] bytes) {
         if (bytes.length > options.maxEntryBytes) {
-            return tooLarge(bytes);
+            return tooLarge("command", bytes.length);
         }
         try {
             options.check.accept(command);
@@ -125,10 +152,10 @@ public final class CommandSender<C, R extends @Nullable Object> {
         }
     }
 
-    private Failure tooLarge(byte[] command) {
+    private Failure tooLarge(String what, int bytes) {
         return Replies.failure(
                 Failure.Kind.TOO_LARGE,
-                "command: " + command.length + " bytes, must not exceed " + options.name.apply("maxEntryBytes") + " "
+                what + ": " + bytes + " bytes, must not exceed " + options.name.apply("maxEntryBytes") + " "
                         + options.maxEntryBytes);
     }
 
@@ -196,7 +223,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 pending.fail(requests.exception(failure, window.mayBeUsed(numbered.sequence())));
             }
         };
-        LeaderTask<R> proposal = new SessionProposeTask<>(numbered.encode(), options.results);
+        LeaderTask<R> proposal = new SessionProposeTask<>(numbered.encode(), needed, options.results);
         gate.pass(needed, deadlineNanos, reply, new Attempt<>(requests.route(), proposal, deadlineNanos, reply)::begin);
         return promise;
     }

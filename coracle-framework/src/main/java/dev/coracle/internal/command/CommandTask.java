@@ -1,9 +1,18 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.SessionReply;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Sessions;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /** A task that replicates an application command and returns the state machine's result. */
@@ -11,9 +20,11 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     /** The command in its envelope. */
     public final byte[] data;
 
+    final Version needed;
     final Codec<R> results;
 
-    CommandTask(byte[] data, Codec<R> results) {
+    CommandTask(byte[] data, Version needed, Codec<R> results) {
+        this.needed = needed;
         this.data = data;
         this.results = results;
     }
@@ -36,5 +47,35 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     @Override
     public final R readResult(ByteReader in) {
         return results.decode(in.rest());
+    }
+
+    /** Passes on the outcome of a command that is applied at most once. */
+    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
+    final void complete(@Nullable Object outcome, Reply<R> reply) {
+        if (outcome instanceof Sessions.Outcome.Applied applied) {
+            reply.done((R) applied.result());
+        } else if (outcome instanceof Sessions.Outcome.Refused refused) {
+            Failure failure = Replies.failure(refused.kind(), refused.text());
+            // An expired session has no record of the sequence number.
+            if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
+                SessionReply.refuse(reply, failure);
+            } else {
+                reply.failed(failure);
+            }
+        } else if (outcome instanceof Sessions.Outcome.Cached remembered) {
+            decode(remembered.result(), reply instanceof Attempt<R> attempt ? attempt.watched() : reply);
+        } else {
+            throw Check.unreachable("unexpected outcome of a command");
+        }
+    }
+
+    private void decode(byte[] remembered, Reply<R> reply) {
+        try {
+            reply.done(ApplicationCode.call(results::decode, remembered));
+        } catch (ApplicationCode.FailedException e) {
+            reply.failed(Replies.failure(
+                    Failure.Kind.RESULT_GONE,
+                    "the command was applied once, but its result cannot be decoded: " + e.getMessage()));
+        }
     }
 }

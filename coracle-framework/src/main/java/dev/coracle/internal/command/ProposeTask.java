@@ -4,14 +4,20 @@ import dev.coracle.Codec;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command. */
 public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R> {
-    /** @param data the command in its envelope */
+    /** For a command that needs no version. */
     public ProposeTask(byte[] data, Codec<R> results) {
-        super(data, results);
+        this(data, Version.NONE, results);
+    }
+
+    /** @param data the command in its envelope */
+    public ProposeTask(byte[] data, Version needed, Codec<R> results) {
+        super(data, needed, results);
     }
 
     @Override
@@ -30,7 +36,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
         if (refusesEmpty(data, reply)) {
             return;
         }
-        local.propose(data, deadlineNanos, (Reply<@Nullable Object>) (Reply<?>) reply);
+        local.propose(data, needed, deadlineNanos, (Reply<@Nullable Object>) (Reply<?>) reply);
     }
 
     /** Refuses empty data, which would never reach the state machine. Occurs only in a dialect without envelopes. */

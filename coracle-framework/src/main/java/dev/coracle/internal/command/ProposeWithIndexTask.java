@@ -9,13 +9,14 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command and also returns its log index. */
-public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Codec<R> results)
+public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Version needed, Codec<R> results)
         implements LeaderTask<Applied<R>> {
     @Override
     public int kind() {
@@ -43,7 +44,7 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Code
         if (ProposeTask.refusesEmpty(data, reply)) {
             return;
         }
-        local.propose(data, deadlineNanos, new Reply<@Nullable Object>() {
+        local.propose(data, needed, deadlineNanos, new Reply<@Nullable Object>() {
             @Override
             public void done(@Nullable Object result) {
                 throw Check.unreachable("a command is an entry of the log");

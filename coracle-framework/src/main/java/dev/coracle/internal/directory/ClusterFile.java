@@ -92,9 +92,10 @@ public record ClusterFile(
     /**
      * Format 2 is written only with a floor. It keeps out the releases that would not check the floor. Format 3 is the same
      * for a floor with checkpoints, and keeps out the tools that would back them up without their files. Format 4
-     * is for a floor from level 5 on, which says in {@code on-disk} whether it includes checkpoints.
+     * is for a floor from level 5 on, which says in {@code on-disk} whether it includes checkpoints. Format 5 is the
+     * same from level 6 on, and keeps out the tools of level 5.
      */
-    private static final int FORMAT = 4;
+    private static final int FORMAT = 5;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -251,7 +252,7 @@ public record ClusterFile(
     /** The lowest format that holds the floor. Versions below the floor refuse it, and ask for a newer one. */
     private int format() {
         if (floor.isFlagged()) {
-            return FORMAT;
+            return floor.covers(Version.EFFECTS) ? FORMAT : 4;
         }
         return floor.isNone() ? 1 : floor.onDisk() ? 3 : 2;
     }

@@ -1,6 +1,9 @@
 package dev.coracle.internal.host;
 
 import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.CatalogueReply;
+import dev.coracle.internal.backup.CutRequest;
+import dev.coracle.internal.backup.CutSender;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -22,7 +25,13 @@ import java.util.concurrent.TimeUnit;
  * @param next the root group's handler
  */
 record GroupBackups(
-        CallHandler next, NodeSlot root, Catalogue catalogue, ReplicaSet replicas, BackupSender sender, Clock clock)
+        CallHandler next,
+        NodeSlot root,
+        Catalogue catalogue,
+        ReplicaSet replicas,
+        BackupSender sender,
+        CutSender cuts,
+        Clock clock)
         implements CallHandler {
     private static final long MAX_READ_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -32,7 +41,11 @@ record GroupBackups(
             switch (kind) {
                 case CallKind.BACKUP ->
                     responder.refuse("this is a RaftHost with many groups: take its backup with a HostClient");
-                case CallKind.CATALOGUE -> sendCatalogue(new ByteReader(request).int64("leftNanos"), responder);
+                case CallKind.CATALOGUE -> sendCatalogue(new ByteReader(request), responder);
+                case CallKind.GROUP_CUT ->
+                    cuts.handle(
+                            CutRequest.decode(request),
+                            Replies.of(responder::answer, failure -> responder.refuse(failure.text())));
                 case CallKind.GROUP_BACKUP -> sendGroup(new ByteReader(request), responder);
                 default -> next.handle(from, kind, request, responder);
             }
@@ -42,7 +55,14 @@ record GroupBackups(
     }
 
     /** Reads linearizably, or a backup could miss a group that has acknowledged writes. */
-    private void sendCatalogue(long leftNanos, Responder responder) {
+    private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
+        long leftNanos = in.int64("leftNanos");
+        boolean hasEffects = replicas.hasEffects();
+        if (hasEffects && !in.hasMore()) {
+            responder.refuse(
+                    "the groups have effects, and this tool would not back them up at one moment: use that of the hosts' version");
+            return;
+        }
         RaftNode node = root.get();
         if (node == null) {
             responder.refuse(root.notRunning().text());
@@ -51,7 +71,7 @@ record GroupBackups(
         node.read(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
                 Replies.of(
-                        index -> responder.answer(catalogue.state().encode()),
+                        index -> responder.answer(new CatalogueReply(catalogue.state(), hasEffects).encode()),
                         failure -> responder.refuse(failure.text())));
     }
 

@@ -5,6 +5,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.CutSender;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -77,6 +78,7 @@ final class GroupHosting implements Hosting {
             GroupReports reports,
             HostHealth health,
             BackupSender backups,
+            CutSender cuts,
             boolean joins) {}
 
     GroupHosting(
@@ -171,6 +173,7 @@ final class GroupHosting implements Hosting {
                 reports,
                 health,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
+                new CutSender(replicas::cutSource, resources.timing, resources.backupWorker),
                 file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
     }
 
@@ -186,7 +189,8 @@ final class GroupHosting implements Hosting {
                 host.reports(),
                 host.placement(),
                 world.clock());
-        return new GroupBackups(others, host.root().node(), catalogue, host.replicas(), host.backups(), world.clock());
+        return new GroupBackups(
+                others, host.root().node(), catalogue, host.replicas(), host.backups(), host.cuts(), world.clock());
     }
 
     @Override
@@ -234,6 +238,7 @@ final class GroupHosting implements Hosting {
                                     StopReason.Kind.CLOSED, "its host has stopped: " + reason.text(), reason.cause())));
         } finally {
             parts().backups().close();
+            parts().cuts().close();
             pools.close();
         }
     }

@@ -103,7 +103,7 @@ final class HostCalls implements CallHandler {
     /** Only hosts may send these to the catalogue, whose commands create and drop replicas. */
     private static boolean reachesStateMachine(int kind) {
         return switch (kind) {
-            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY -> true;
+            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.PROPOSE_WITH_KEY, CallKind.QUERY -> true;
             case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> true;
             default -> false;
         };

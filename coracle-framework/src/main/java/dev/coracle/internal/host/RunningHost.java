@@ -6,10 +6,14 @@ import dev.coracle.StartException;
 import dev.coracle.StopCheck;
 import dev.coracle.World;
 import dev.coracle.internal.application.GuardedObserver;
+import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.CutSender;
+import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.hosted.GroupReports;
@@ -30,6 +34,8 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.shared.HostStorage;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -47,6 +53,7 @@ public final class RunningHost {
     private final Placement placement;
     private final ReplicaSet replicas;
     private final GroupReports reports;
+    private final CutSender cuts;
     private final World.Threads threads;
 
     private RunningHost(GroupHosting.Parts parts, World.Threads threads) {
@@ -55,6 +62,7 @@ public final class RunningHost {
         placement = parts.placement();
         replicas = parts.replicas();
         reports = parts.reports();
+        cuts = parts.cuts();
         this.threads = threads;
     }
 
@@ -153,6 +161,17 @@ public final class RunningHost {
 
     public ReplicaSet replicas() {
         return replicas;
+    }
+
+    /** Writes a backup of groups that may have sent each other messages. */
+    public void backupAtOneMoment(CatalogueState catalogue, HostBackup head, OutputStream out)
+            throws IOException, StorageException {
+        ConsistentBackup.Host own = request -> {
+            Promise<byte[]> promise = root.requests().newPromise();
+            cuts.handle(request, root.requests().newRequest(promise, 0));
+            return promise;
+        };
+        new ConsistentBackup(catalogue, List.of(own), cuts.newNumber()).write(head, out);
     }
 
     /** Starts a replica again, and replies once it has restored its snapshot. */

@@ -45,7 +45,7 @@ final class OwnLocator extends HostLocator {
         if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
             return null;
-        } else if (local == null || task instanceof QueryTask<?>) {
+        } else if (local == null || task instanceof QueryTask<?> || task.kind() == CallKind.DELIVER) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
             // A client's task of this kind cannot be performed as it is, and a service must check each command.

@@ -26,7 +26,11 @@ public final class ReplicaCalls implements CallHandler {
 
     /** Whether a kind of call carries a command of the application. */
     private static boolean isCommand(int kind) {
-        return kind == CallKind.PROPOSE || kind == CallKind.PROPOSE_WITH_INDEX || kind == CallKind.PROPOSE_IN_SESSION;
+        return kind == CallKind.PROPOSE
+                || kind == CallKind.PROPOSE_WITH_INDEX
+                || kind == CallKind.PROPOSE_IN_SESSION
+                || kind == CallKind.PROPOSE_WITH_KEY
+                || kind == CallKind.DELIVER;
     }
 
     private static boolean changesMembers(int kind) {

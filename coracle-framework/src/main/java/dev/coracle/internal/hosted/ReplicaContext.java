@@ -2,6 +2,7 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.delivery.Recipients;
 import dev.coracle.internal.local.Endpoint;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.GroupStorage;
@@ -34,7 +35,8 @@ record ReplicaContext(
         GroupContacts contacts,
         Endpoint network,
         ResultDecoder results,
-        ReplicaVersions versions)
+        ReplicaVersions versions,
+        Recipients recipients)
         implements GroupContext {
     @Override
     public MembershipProtocol protocol() {

@@ -11,6 +11,7 @@ import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.delivery.Recipients;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.Endpoint;
 import dev.coracle.internal.local.Lifecycle;
@@ -147,7 +148,7 @@ public final class ReplicaFactory {
 
     /** Starts a replica without waiting for it. If that fails, the result is stopping, and has the reason. */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
-            GroupRow row, ReplicaRow placed, Settings<C, R, S> settings, GroupThreads threads) {
+            GroupRow row, ReplicaRow placed, Settings<C, R, S> settings, GroupThreads threads, Recipients recipients) {
         settings.applied = pools.observe(
                 new World.Replica(
                         row.name(), row.id(), row.clusterId(), placed.memberId(), placed.key(), row.firstMembers()),
@@ -165,7 +166,13 @@ public final class ReplicaFactory {
         try {
             AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
             ReplicaContext context = newContext(
-                    row, placed, settings, storage, threads.queue(), () -> Objects.requireNonNull(assembled.get()));
+                    row,
+                    placed,
+                    settings,
+                    storage,
+                    threads.queue(),
+                    recipients,
+                    () -> Objects.requireNonNull(assembled.get()));
             GroupEngine<C, R, S> engine =
                     new GroupEngine<>(settings, resources, new NodeSlot(placed.memberId(), lifecycle), context);
             HostedMembership protocol = placement.protocol(row, engine, resources);
@@ -216,6 +223,7 @@ public final class ReplicaFactory {
             Settings<?, ?, ?> settings,
             ReplicaStorage storage,
             ApplicationQueue queue,
+            Recipients recipients,
             Supplier<MembershipProtocol> protocol) {
         GroupIdentity hosts = root.identity();
         Endpoint view = new Endpoint();
@@ -235,18 +243,24 @@ public final class ReplicaFactory {
                 new ReplicaContacts(root.contacts(), row),
                 view,
                 ResultDecoder.in(queue, clock),
-                new ReplicaVersions(settings.version(), root.versions(), rootGate));
+                new ReplicaVersions(settings.version(), root.versions(), rootGate),
+                recipients);
     }
 
-    /** Creates the parts of this host's client for a group. */
-    LocalClient newClient(ReplicaSlot slot, Settings<?, ?, ?> type, NodeSlot rootNode) {
+    /** Creates a way from this host to a group's leader. */
+    Route newRoute(ReplicaSlot slot, NodeSlot rootNode) {
         ParkedAttempts parked = new ParkedAttempts();
-        Route route = new RemoteRoute(
+        return new RemoteRoute(
                 peers.sender,
                 new OwnLocator(slot, rootNode.id(), root.contacts(), peers, parked),
                 parked,
                 ResultDecoder.in(slot.threads().queue(), clock),
                 RemoteRoute.Limit.NONE);
+    }
+
+    /** Creates the parts of this host's client for a group. */
+    LocalClient newClient(ReplicaSlot slot, Settings<?, ?, ?> type, NodeSlot rootNode) {
+        Route route = newRoute(slot, rootNode);
         return new LocalClient(
                 new PendingRequests(
                         new OwnOrigin(route, slot, rootNode),
@@ -255,6 +269,10 @@ public final class ReplicaFactory {
                         host.requestTimeout),
                 VersionGate.ofClient(route, () -> 0),
                 newRandom().nextLong());
+    }
+
+    boolean requiresEffects() {
+        return root.versions().required().covers(Version.EFFECTS);
     }
 
     private SplittableRandom newRandom() {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosted;
 
 import dev.coracle.StopReason;
+import dev.coracle.internal.backup.CutSource;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueState;
@@ -28,6 +29,7 @@ public final class ReplicaSet {
     private final NodeSlot root;
     private final ReplicaFactory factory;
     private final HostFiles files;
+    private final HostRecipients recipients;
     private final Function<GroupRow, @Nullable GroupPlan> undeclared;
 
     /** By name. Changed while synchronized. */
@@ -55,7 +57,12 @@ public final class ReplicaSet {
         this.factory = factory;
         this.files = files;
         this.undeclared = undeclared;
-        declared.forEach((name, plan) -> slots.put(name, new ReplicaSlot(name, root.id(), plan, factory, files)));
+        recipients = new HostRecipients(slots::get, slot -> factory.newRoute(slot, root));
+        declared.forEach((name, plan) -> slots.put(name, newSlot(name, plan)));
+    }
+
+    private ReplicaSlot newSlot(String name, @Nullable GroupPlan plan) {
+        return new ReplicaSlot(name, root.id(), plan, factory, files, recipients);
     }
 
     /** Runs the replicas that a state of the catalogue places here, and drops all others. Called on the root group's worker. */
@@ -71,9 +78,9 @@ public final class ReplicaSet {
                     .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
                     .collect(Collectors.toSet()));
         }
+        recipients.follow(state);
         for (GroupRow row : state.groups().values()) {
-            slots.computeIfAbsent(
-                            row.name(), name -> new ReplicaSlot(name, root.id(), undeclared.apply(row), factory, files))
+            slots.computeIfAbsent(row.name(), name -> newSlot(name, undeclared.apply(row)))
                     .follow(row);
         }
     }
@@ -92,6 +99,22 @@ public final class ReplicaSet {
     /** All slots, in the order of their names. */
     public List<ReplicaSlot> slots() {
         return List.copyOf(slots.values());
+    }
+
+    /** Whether any group may have sent a message. A replica that does not run, or lags, is assumed to if its hosts allow it. */
+    public boolean hasEffects() {
+        return factory.requiresEffects()
+                || slots.values().stream()
+                        .map(ReplicaSlot::running)
+                        .anyMatch(engine -> engine != null
+                                && engine.effects().state().origin().hasBegun());
+    }
+
+    /** Null unless the group's replica runs. */
+    public @Nullable CutSource cutSource(String name) {
+        ReplicaSlot slot = slots.get(name);
+        GroupEngine<?, ?, ?> engine = slot == null ? null : slot.running();
+        return engine == null ? null : engine.cutSource();
     }
 
     /** Creates the parts of this host's client for a group. */

@@ -8,6 +8,7 @@ import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.delivery.Recipients;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.placement.TypeSurvey;
@@ -34,6 +35,7 @@ public final class ReplicaSlot {
     private final long host;
     private final ReplicaFactory factory;
     private final HostFiles files;
+    private final Recipients recipients;
     private final GroupThreads threads;
     private final World.Worker worker;
 
@@ -58,12 +60,19 @@ public final class ReplicaSlot {
     /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
     private boolean closed;
 
-    ReplicaSlot(String name, long host, @Nullable GroupPlan plan, ReplicaFactory factory, HostFiles files) {
+    ReplicaSlot(
+            String name,
+            long host,
+            @Nullable GroupPlan plan,
+            ReplicaFactory factory,
+            HostFiles files,
+            Recipients recipients) {
         this.name = name;
         this.host = host;
         this.plan = plan;
         this.factory = factory;
         this.files = files;
+        this.recipients = recipients;
         threads = factory.threadsOf(name, plan == null ? null : plan.type());
         worker = threads.threads()
                 .worker("coracle-start-" + name, thrown -> refuse(ApplicationCode.describe(thrown), thrown));
@@ -138,7 +147,7 @@ public final class ReplicaSlot {
         }
         synchronized (this) {
             if (!closed) {
-                StartedReplica replica = factory.start(current, wanted, settings, threads);
+                StartedReplica replica = factory.start(current, wanted, settings, threads, recipients);
                 started = replica;
                 announceStart();
                 var unused = replica.lifecycle().stopped().thenAccept(this::restartIfTemporary);

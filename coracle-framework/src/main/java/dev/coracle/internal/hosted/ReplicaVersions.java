@@ -39,10 +39,14 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
         return OptionalLong.empty();
     }
 
-    /** Every host has the levels that are too low to be required. */
+    /** Every host has the levels up to that of hosts. */
     @Override
     public void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
-        send.run();
+        if (Version.ofHosts(false).covers(needed)) {
+            send.run();
+        } else {
+            hosts.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
+        }
     }
 
     @Override

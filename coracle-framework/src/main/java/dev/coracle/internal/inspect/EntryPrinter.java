@@ -1,6 +1,7 @@
 package dev.coracle.internal.inspect;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.StorageException;
@@ -72,6 +73,12 @@ public record EntryPrinter(
         }
         try {
             Envelope envelope = logFormat.decode(data);
+            if (envelope instanceof Envelope.OfEffects) {
+                EffectEntry effect = EffectEntry.decode(data);
+                return effect instanceof EffectEntry.Keyed keyed
+                        ? keyed + ": " + command(keyed.command())
+                        : effect.toString();
+            }
             if (envelope instanceof Envelope.InSession command) {
                 return command + ": " + command(command.payload());
             }

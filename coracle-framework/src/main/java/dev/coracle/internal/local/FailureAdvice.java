@@ -5,6 +5,7 @@ import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.DivergedException;
+import dev.coracle.internal.state.EffectHandler;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import java.io.IOException;
@@ -22,7 +23,9 @@ public final class FailureAdvice {
     private FailureAdvice() {}
 
     static String of(Throwable cause) {
-        if (cause instanceof StorageException || cause instanceof DivergedException) {
+        if (cause instanceof StorageException
+                || cause instanceof DivergedException
+                || cause instanceof EffectHandler.MismatchException) {
             return String.valueOf(cause.getMessage());
         }
         if (cause instanceof OutOfMemoryError) {

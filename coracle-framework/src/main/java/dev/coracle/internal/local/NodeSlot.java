@@ -76,6 +76,10 @@ public final class NodeSlot {
         return running == null ? 0 : running.view().term();
     }
 
+    public long recoveredCommit() {
+        return recoveredCommit;
+    }
+
     /** Whether an entry was known to be committed when the log was opened. */
     public boolean wasRecovered(long index) {
         return index <= recoveredCommit;

@@ -65,7 +65,7 @@ public final class GroupCalls {
         return switch (kind) {
             case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY, CallKind.AWAIT_APPLIED -> false;
             case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> false;
-            case CallKind.REQUIRE_VERSION -> false;
+            case CallKind.REQUIRE_VERSION, CallKind.PROPOSE_WITH_KEY, CallKind.DELIVER -> false;
             default -> true;
         };
     }
@@ -101,6 +101,8 @@ public final class GroupCalls {
                 }
             }
             case CallKind.MEMBERS -> members(responder);
+            case CallKind.TIME ->
+                responder.answer(ByteWriter.bytesOf(timing.clock().timeMillis()));
             case CallKind.STATUS -> {
                 if (Receiver.accepts(in, node.id(), responder)) {
                     status(responder);

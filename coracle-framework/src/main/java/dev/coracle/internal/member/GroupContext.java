@@ -2,6 +2,7 @@ package dev.coracle.internal.member;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.delivery.Recipients;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;
@@ -68,6 +69,11 @@ public interface GroupContext {
     /** The other groups that this group's member runs. Not called before {@link GroupEngine#prepare}. */
     default HostedGroups hostedGroups() {
         return HostedGroups.NONE;
+    }
+
+    /** The groups to which this one can send messages. */
+    default Recipients recipients() {
+        return Recipients.NONE;
     }
 
     /** When the member's certificate expires; empty without one. */

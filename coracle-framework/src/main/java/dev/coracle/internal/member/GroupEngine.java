@@ -9,12 +9,14 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.GuardedWarnings;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.CutSource;
 import dev.coracle.internal.backup.RequiringSource;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.effect.EffectRules;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.Lifecycle;
@@ -55,8 +57,10 @@ import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +83,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final MemberRoute route;
     private final PendingRequests requests;
     private final VersionGate gate;
+    private final EffectRules<C, R> rules;
+    private final GroupEffects effects;
     private final CommandSender<C, R> commands;
     private final QueryRunner<C, R> queries;
     private final Reads<S> reads;
@@ -99,6 +105,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     /** Built at its first use. None of its parts changes, so threads that race build equal ones. */
     private volatile @Nullable TaskContext taskContext;
+
+    /** Set by {@link #prepare}. */
+    private volatile CutSource.@Nullable Log log;
 
     /** Opens the snapshots and assembles the components. Nothing runs yet. */
     public GroupEngine(Settings<C, R, S> settings, MemberResources resources, NodeSlot node, GroupContext context)
@@ -121,6 +130,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 new DiskMachine.Surroundings(lifecycle::fail, resources.backupWorker, timing.electionNanos(), others);
         stores = context.storage().open(machine, surroundings);
         transfers = new TransferTracker(stores.streams());
+        rules = new EffectRules<>(settings);
         replica = newReplica(context.dialect().format());
         view = new MemberView(node, replica, contacts);
         joiners = new PendingJoiners(contacts);
@@ -139,6 +149,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout);
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
+        effects = new GroupEffects(settings, rules, resources, node, context, view, gate);
         commands = newCommands();
         queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
         reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
@@ -167,8 +178,16 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 timing);
         replica.onMark(digest::onMark);
 
-        TaskHandler<C, R> tasks =
-                new TaskHandler<>(settings, replica.format(), node, this::taskContext, route, gate, queries);
+        TaskHandler<C, R> tasks = new TaskHandler<>(
+                settings,
+                replica.format(),
+                node,
+                this::taskContext,
+                route,
+                gate,
+                queries,
+                effects.intake,
+                effects.control());
         calls = new GroupCalls(context.identity(), node, view, tasks, status, snapshots, digest, worker, timing);
         Sender sender = Sender.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
@@ -185,6 +204,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 context::protocol,
                 route,
                 queries,
+                effects.work,
                 joiners,
                 resources.listeners,
                 worker,
@@ -210,7 +230,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.formatter,
                 stateText == null ? null : () -> stateText.apply(settings.machine),
                 format,
-                settings.olderMembers);
+                settings.olderMembers,
+                rules);
     }
 
     private CommandSender<C, R> newCommands() {
@@ -247,8 +268,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         replica.snapshotGuard()::warnings,
                         () -> context.protocol().warnings(),
                         context::certificateWarnings,
+                        effects::warnings,
                         machineStatus::warnings),
-                machineStatus::usage,
+                () -> Stream.concat(machineStatus.usage().stream(), effects.usage().stream())
+                        .toList(),
                 context::hostedGroups,
                 resources.threads.heap(),
                 replica::sessionBytes,
@@ -271,6 +294,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 replica,
                 context.dialect().leaderRules(),
                 context.newcomers(),
+                effects.admission,
                 context.identity(),
                 context.caller(),
                 context.contacts(),
@@ -312,10 +336,12 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 lifecycle,
                 resources.threads,
                 timing.clock());
+        log = runner::read;
         resources.closeAtStop(
                 node.id(),
                 List.of(
                         queries::onLeadershipLost,
+                        effects,
                         stores.ending(),
                         runner::closeAgents,
                         context::disconnect,
@@ -330,7 +356,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
             replica.skips()
                     .add(settings.name("skipEntry"), entry, context.identity().clusterId());
         }
-        return new NodeStart(runner, node, replica, machine, lifecycle, resources.worker, timing, resources.threads);
+        return new NodeStart(
+                runner, node, replica, machine, rules::mayPin, lifecycle, resources.worker, timing, resources.threads);
     }
 
     private void failParkedRequests() {
@@ -397,6 +424,22 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     public CommandSender<C, R> commands() {
         return commands;
+    }
+
+    public GroupEffects effects() {
+        return effects;
+    }
+
+    /** The group as a part of a host's backup at one moment. */
+    public CutSource cutSource() {
+        return new CutSource(
+                backups,
+                replica.logHolds(),
+                rules.state(),
+                effects.control(),
+                route,
+                node,
+                Objects.requireNonNull(log));
     }
 
     public Reads<S> reads() {

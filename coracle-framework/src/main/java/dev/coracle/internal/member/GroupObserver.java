@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.delivery.LeaderWork;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.membership.MembershipProtocol;
@@ -24,6 +25,7 @@ public final class GroupObserver implements RaftObserver {
     private final Supplier<MembershipProtocol> protocol;
     private final Route route;
     private final QueryRunner<?, ?> queries;
+    private final LeaderWork effects;
     private final PendingJoiners joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -39,6 +41,7 @@ public final class GroupObserver implements RaftObserver {
             Supplier<MembershipProtocol> protocol,
             Route route,
             QueryRunner<?, ?> queries,
+            LeaderWork effects,
             PendingJoiners joiners,
             ListenerNotifier listeners,
             World.Worker worker,
@@ -50,6 +53,7 @@ public final class GroupObserver implements RaftObserver {
         this.protocol = protocol;
         this.route = route;
         this.queries = queries;
+        this.effects = effects;
         this.joiners = joiners;
         this.listeners = listeners;
         this.worker = worker;
@@ -64,6 +68,7 @@ public final class GroupObserver implements RaftObserver {
     @Override
     public void onLeader(long leader, long term) {
         counters.leaderChanged(leader, clock.nanoTime());
+        effects.onLeader(leader, term);
         if (leader != node.id()) {
             // Not on the worker, which may wait for the disk: the refusal must reach the client before it finds the new
             // leader.

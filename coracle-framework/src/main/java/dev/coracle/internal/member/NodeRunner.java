@@ -3,13 +3,16 @@ package dev.coracle.internal.member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
+import dev.coracle.effects.Effects;
 import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.effect.Message;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.CommandTracker;
+import dev.coracle.internal.state.EffectHandler;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
@@ -17,8 +20,10 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.RaftObserver;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +97,10 @@ final class NodeRunner {
 
     @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
     private void onFailure(Throwable cause) {
+        if (cause instanceof RestoreException && cause.getCause() instanceof EffectHandler.MismatchException mismatch) {
+            lifecycle.fail(mismatch);
+            return;
+        }
         CommandTracker.Failed command = replica.tracker().failed();
         if (cause instanceof RestoreException || (command != null && command.type() == null)) {
             context.storage().onUndecodableData();
@@ -123,6 +132,7 @@ final class NodeRunner {
         if (settings.catchUpEntriesGiven) {
             builder.catchUpEntries(settings.catchUpEntries);
         }
+        int messageBytes = settings.group.isEmpty() ? 0 : Effects.MAX_MESSAGE_BYTES + Message.OVERHEAD_BYTES;
         return builder.id(node.id())
                 .priority(settings.priority)
                 .tickNanos(settings.tickInterval.toNanos())
@@ -130,8 +140,7 @@ final class NodeRunner {
                 .heartbeatTicks(settings.heartbeatTicks)
                 .snapshotIntervalNanos(settings.snapshotInterval.toNanos())
                 .checkpoints(settings.isOnDisk())
-                // The framework's own commands are small, and must fit, too.
-                .maxProposalBytes(Math.max(settings.maxEntryBytes, 4_096)
+                .maxProposalBytes(Math.max(settings.maxCommandBytes(), messageBytes)
                         + replica.format().overheadBytes())
                 .maxPendingBytes(settings.maxPendingBytes)
                 .heapBytes(threads.heap().maxBytes())
@@ -139,6 +148,11 @@ final class NodeRunner {
                 .observer(observer)
                 .storageObserver(settings.storageObserver, clock)
                 .build();
+    }
+
+    /** Reads applied entries, as {@link LogStore#read}. The log stays open meanwhile. */
+    synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
+        return log == null || lifecycle.hasStopped() ? List.of() : log.read(Stores.GROUP, low, high, maxBytes);
     }
 
     /** Stops the node's threads. Waits for a {@link #run} in progress; a later one sees the stop and fails. */

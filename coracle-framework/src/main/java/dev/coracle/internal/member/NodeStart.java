@@ -9,6 +9,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.EffectHandler;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.Failure;
@@ -21,6 +22,7 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.RoleName;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Starts a member's node, and tells whether that has succeeded. */
 public final class NodeStart {
@@ -31,6 +33,9 @@ public final class NodeStart {
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final MachineUse<?, ?> machine;
+    /** False while it is open whether the machine fits the effects of its log. */
+    private final BooleanSupplier fitsLog;
+
     private final Lifecycle lifecycle;
     private final World.Worker worker;
     private final Timing timing;
@@ -44,6 +49,7 @@ public final class NodeStart {
             NodeSlot node,
             Replica<?, ?> replica,
             MachineUse<?, ?> machine,
+            BooleanSupplier fitsLog,
             Lifecycle lifecycle,
             World.Worker worker,
             Timing timing,
@@ -52,6 +58,7 @@ public final class NodeStart {
         this.node = node;
         this.replica = replica;
         this.machine = machine;
+        this.fitsLog = fitsLog;
         this.lifecycle = lifecycle;
         this.worker = worker;
         this.timing = timing;
@@ -72,11 +79,19 @@ public final class NodeStart {
     }
 
     private void watchRestore() {
-        Objects.requireNonNull(node.get()).staleRead(timing.nanoTime() + Long.MAX_VALUE / 2, new Reply<>() {
+        long deadlineNanos = timing.nanoTime() + Long.MAX_VALUE / 2;
+        Objects.requireNonNull(node.get()).staleRead(deadlineNanos, new Reply<>() {
             @Override
             public void done(Long index) {
                 machine.saveInitialState();
-                restored.complete(Done.DONE);
+                if (fitsLog.getAsBoolean()) {
+                    restored.complete(Done.DONE);
+                } else {
+                    node.readAt(
+                            node.recoveredCommit(),
+                            deadlineNanos,
+                            Replies.of(replayed -> restored.complete(Done.DONE), stopped -> {}));
+                }
             }
 
             @Override
@@ -129,6 +144,9 @@ public final class NodeStart {
         }
         if (reason.cause() instanceof RestoreException failure) {
             throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
+        }
+        if (reason.cause() instanceof EffectHandler.MismatchException mismatch) {
+            throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), mismatch);
         }
         if (reason.cause() instanceof StorageException storage) {
             throw storage;

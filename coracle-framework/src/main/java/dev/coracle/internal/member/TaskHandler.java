@@ -1,17 +1,25 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Codec;
+import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.command.CloseSessionTask;
+import dev.coracle.internal.command.KeyedProposeTask;
 import dev.coracle.internal.command.OpenSessionTask;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.ProposeWithIndexTask;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.SessionProposeTask;
+import dev.coracle.internal.delivery.Control;
+import dev.coracle.internal.delivery.ControlTask;
+import dev.coracle.internal.delivery.DeliverTask;
+import dev.coracle.internal.delivery.Delivery;
+import dev.coracle.internal.delivery.MessageIntake;
+import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.AnnounceTask;
 import dev.coracle.internal.membership.ChangeMembersTask;
@@ -72,6 +80,8 @@ final class TaskHandler<C, R extends @Nullable Object> {
     private final MemberRoute route;
     private final VersionGate gate;
     private final QueryRunner<C, R> queries;
+    private final MessageIntake<?> messages;
+    private final Control effects;
 
     TaskHandler(
             Settings<C, R, ?> settings,
@@ -80,7 +90,9 @@ final class TaskHandler<C, R extends @Nullable Object> {
             Supplier<@Nullable TaskContext> context,
             MemberRoute route,
             VersionGate gate,
-            QueryRunner<C, R> queries) {
+            QueryRunner<C, R> queries,
+            MessageIntake<?> messages,
+            Control effects) {
         this.settings = settings;
         this.format = format;
         this.commands = format.commandCodec(settings.commands);
@@ -89,6 +101,8 @@ final class TaskHandler<C, R extends @Nullable Object> {
         this.route = route;
         this.gate = gate;
         this.queries = queries;
+        this.messages = messages;
+        this.effects = effects;
     }
 
     /** Whether the results in replies are wrapped by {@code Codec.nullable}. */
@@ -106,17 +120,27 @@ final class TaskHandler<C, R extends @Nullable Object> {
         switch (kind) {
             case CallKind.PROPOSE -> {
                 byte[] data = in.rest();
-                perform(head, new ProposeTask<>(data, settings.results), check(data), responder);
+                Version needed = check(data);
+                perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
             }
             case CallKind.PROPOSE_WITH_INDEX -> {
                 byte[] data = in.rest();
-                perform(head, new ProposeWithIndexTask<>(data, settings.results), check(data), responder);
+                Version needed = check(data);
+                perform(head, new ProposeWithIndexTask<>(data, needed, settings.results), needed, responder);
             }
             case CallKind.PROPOSE_IN_SESSION -> {
                 byte[] data = in.rest();
-                Version needed = checkInTime(data, responder);
+                Version needed = checkInTime(commandInSession(data), responder);
                 if (needed != null) {
-                    perform(head, new SessionProposeTask<>(data, settings.results), needed, responder);
+                    perform(head, new SessionProposeTask<>(data, needed, settings.results), needed, responder);
+                }
+            }
+            case CallKind.PROPOSE_WITH_KEY -> {
+                byte[] data = in.rest();
+                Version ofCommand = checkInTime(commandWithKey(data), responder);
+                if (ofCommand != null) {
+                    Version needed = ofCommand.max(Version.EFFECTS);
+                    perform(head, new KeyedProposeTask<>(data, needed, settings.results), needed, responder);
                 }
             }
             default -> perform(head, task(from, kind, in), Version.NONE, responder);
@@ -131,25 +155,34 @@ final class TaskHandler<C, R extends @Nullable Object> {
         return ApplicationCode.check(command.payload(), commands, settings::checkCommand);
     }
 
-    /** Checks a command of a session. Returns null if that took so long that the command has been refused meanwhile. */
-    private @Nullable Version checkInTime(byte[] data, Responder responder) throws MalformedException {
+    /** Checks a command that its sender repeats. Returns null if that took so long that the command has been refused meanwhile. */
+    private @Nullable Version checkInTime(byte[] command, Responder responder) {
         SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
         route.overruns().enter(check);
         Version needed;
         boolean inTime;
         try {
-            needed = checkInSession(data);
+            needed = ApplicationCode.check(command, commands, settings::checkCommand);
         } finally {
             inTime = route.overruns().exit(check);
         }
         return inTime ? needed : null;
     }
 
-    private Version checkInSession(byte[] data) throws MalformedException {
+    private static byte[] commandInSession(byte[] data) throws MalformedException {
         if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
             throw new MalformedException("command", "must be a session command");
         }
-        return ApplicationCode.check(command.payload(), commands, settings::checkCommand);
+        return command.payload();
+    }
+
+    private static byte[] commandWithKey(byte[] data) throws MalformedException {
+        if (!(EffectEntry.decode(data) instanceof EffectEntry.Keyed keyed)
+                || keyed.key().length == 0
+                || keyed.key().length > Once.MAX_BYTES) {
+            throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");
+        }
+        return keyed.command();
     }
 
     private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
@@ -167,6 +200,8 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.OPEN_SESSION -> OpenSessionTask.read(in);
             case CallKind.REQUIRE_VERSION -> gate.readTask(in);
             case CallKind.CLOSE_SESSION -> CloseSessionTask.read(in);
+            case CallKind.DELIVER -> new DeliverTask(Delivery.read(in), messages);
+            case CallKind.EFFECTS -> ControlTask.read(in, effects);
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
     }

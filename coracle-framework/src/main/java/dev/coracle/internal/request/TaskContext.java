@@ -6,6 +6,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Clock;
@@ -26,6 +27,7 @@ public record TaskContext(
         Replica<?, ?> replica,
         LeaderRules rules,
         NewcomerCheck newcomers,
+        CommandGate commands,
         GroupIdentity identity,
         Caller caller,
         GroupContacts contacts,
@@ -35,9 +37,16 @@ public record TaskContext(
         long electionNanos) {
     private static final String REPLICATING = "StateReplicate";
 
-    /** Proposes a command in its envelope. */
-    public void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
-        node.propose(data, replica.format().commandContext(clock.timeMillis()), deadlineNanos, reply);
+    /** Proposes a command in its envelope, if the {@link CommandGate} lets it pass. */
+    public void propose(byte[] data, Version needed, long deadlineNanos, Reply<@Nullable Object> reply) {
+        commands.pass(data, needed, deadlineNanos, reply, () -> {
+            long nowMillis = clock.timeMillis();
+            node.propose(
+                    commands.entryOf(data, nowMillis),
+                    replica.format().commandContext(nowMillis),
+                    deadlineNanos,
+                    reply);
+        });
     }
 
     /**

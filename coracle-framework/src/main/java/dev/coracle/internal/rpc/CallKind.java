@@ -113,5 +113,20 @@ public final class CallKind {
     /** {@link #BACKUP} for the hosted group whose name precedes the request. The reply is empty if it does not run there. */
     public static final int GROUP_BACKUP = 76;
 
+    /** A step of a backup whose groups are cut at one moment. */
+    public static final int GROUP_CUT = 77;
+
+    /** Replicates a command with a key. */
+    public static final int PROPOSE_WITH_KEY = 80;
+
+    /** Hands over the messages of another group. */
+    public static final int DELIVER = 81;
+
+    /** An operator's request about the effects. */
+    public static final int EFFECTS = 82;
+
+    /** Returns the receiver's calendar time in milliseconds. */
+    public static final int TIME = 83;
+
     private CallKind() {}
 }

@@ -14,6 +14,11 @@ public interface GroupBudgets {
         public ByteBudget.Share openPending(long largestRequestBytes) {
             return ByteBudget.Share.UNLIMITED;
         }
+
+        @Override
+        public ByteBudget.Share openEffects() {
+            return ByteBudget.Share.UNLIMITED;
+        }
     };
 
     /** Makes the group's node draw on the shared limits. */
@@ -21,4 +26,7 @@ public interface GroupBudgets {
 
     /** Opens the group's share of the bytes that the application's requests may take. */
     ByteBudget.Share openPending(long largestRequestBytes);
+
+    /** Opens a share of the heap that pending effects and keys may take. */
+    ByteBudget.Share openEffects();
 }

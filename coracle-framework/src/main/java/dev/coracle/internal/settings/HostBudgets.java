@@ -21,6 +21,7 @@ public final class HostBudgets {
     private final SharedLimits limits;
     private final ByteBudget pending;
     private final ByteBudget sessions;
+    private final ByteBudget effects;
     private final long seed;
 
     /**
@@ -36,6 +37,7 @@ public final class HostBudgets {
         this.limits = new SharedLimits(heapBytes, pendingBytes);
         this.pending = new ByteBudget(pendingBytes);
         this.sessions = new ByteBudget(heapBytes == 0 ? MAX_SESSION_BYTES : Math.min(heapBytes / 8, MAX_SESSION_BYTES));
+        this.effects = new ByteBudget(heapBytes == 0 ? MAX_SESSION_BYTES : heapBytes / 4);
         this.seed = seed;
     }
 
@@ -57,6 +59,11 @@ public final class HostBudgets {
             @Override
             public ByteBudget.Share openPending(long largestRequestBytes) {
                 return pending.open(largestRequestBytes);
+            }
+
+            @Override
+            public ByteBudget.Share openEffects() {
+                return effects.open(0);
             }
         };
     }

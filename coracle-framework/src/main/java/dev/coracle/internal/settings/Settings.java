@@ -8,6 +8,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.node.StorageObserver;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -103,6 +105,9 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** The name of a hosted replica's group; empty for a single member and for the root group of a host. */
     public String group = "";
 
+    /** The name of a hosted replica's type; otherwise empty. */
+    public String type = "";
+
     /** The {@code GroupService} of a hosted replica, if it has one. Only the API knows its type, which leads to {@code Raft}. */
     public @Nullable Object service;
 
@@ -151,6 +156,17 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** Runs the callbacks of futures; null for the world's executor. */
     public @Nullable Executor callbackExecutor;
 
+    /** By the name of the topic. Immutable, since copies of the settings share it. */
+    public Map<String, TopicPublisher<?>> publishers = Map.of();
+
+    /** The application version with which effects begin; 0 if the application has always had them. */
+    public int effectsSince;
+
+    /** The limit on the pending events and messages, on the timers, and on the keys; 0 for a share of the heap. */
+    public long maxEffectBytes;
+
+    public Duration keepKeys = Duration.ofMinutes(10);
+
     /** Refuses commands before they enter the log. */
     public Consumer<? super C> commandCheck = command -> {};
 
@@ -195,6 +211,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         replica.maxPendingBytes = Math.max(maxPendingBytes, host.maxPendingBytes);
         replica.repeatLostQueries = host.repeatLostQueries;
         replica.storageObserver = host.storageObserver;
+        replica.publishers = host.publishers;
         return replica;
     }
 
@@ -223,6 +240,40 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** Tells whether the machine keeps its state in files. */
     public boolean isOnDisk() {
         return applied instanceof DiskStateMachine;
+    }
+
+    /** Tells whether the machine's commands have effects. */
+    public boolean hasEffects() {
+        return machine instanceof ActiveStateMachine;
+    }
+
+    /** The most bytes of a command in the log. The framework's own commands are small, and must fit too. */
+    public int maxCommandBytes() {
+        return Math.max(maxEntryBytes, 4_096);
+    }
+
+    /** Validates the settings of effects against the machine. */
+    public void checkEffects() {
+        require(
+                effectsSince == 0 || hasEffects(),
+                "effectsSince",
+                effectsSince,
+                "needs a machine that implements ActiveStateMachine");
+        require(
+                effectsSince <= applicationVersion,
+                "effectsSince",
+                effectsSince,
+                "must not be above " + name("applicationVersion") + " " + applicationVersion);
+        require(
+                publishers.isEmpty() || hasEffects() || isHost() || !group.isEmpty(),
+                "publisher",
+                publishers.keySet(),
+                "needs a machine that implements ActiveStateMachine");
+        require(
+                !hasEffects() || dialect != Dialect.RAFT_RS,
+                "dialect",
+                Dialect.RAFT_RS,
+                "must not be given with an ActiveStateMachine, which needs the native dialect");
     }
 
     /** Runs the command check, and returns the version that the command needs. */
@@ -268,6 +319,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
             require(!inMemory, "inMemory", true, rule + name("dataDirectory"));
             require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + "the native dialect");
         }
+        checkEffects();
         if (!inMemory && dataDirectory == null) {
             throw new IllegalArgumentException(name("dataDirectory") + ": is missing; set it, or set "
                     + name("inMemory") + " for a member that keeps nothing");

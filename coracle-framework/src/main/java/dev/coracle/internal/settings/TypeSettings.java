@@ -34,6 +34,8 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
         Parts<C, S> created = parts.apply(group, world);
         Settings<C, R, S> replica = template.forReplica(created.machine(), host);
         replica.group = group;
+        replica.type = name;
+        replica.checkEffects();
         if (isService) {
             replica.service = created.service();
             replica.commandCheck = command -> {

@@ -20,6 +20,9 @@ public sealed interface Envelope {
     /** The kind byte of an application command in a client session. */
     int IN_SESSION = 3;
 
+    /** The kind byte of an entry that concerns effects or keys. It makes its group require {@link Version#EFFECTS}. */
+    int EFFECTS = 4;
+
     /** The header size of an application command. */
     int OVERHEAD_BYTES = 1;
 
@@ -126,6 +129,9 @@ public sealed interface Envelope {
         }
     }
 
+    /** An entry of the kind {@link #EFFECTS}, which the {@link EffectHandler} reads. */
+    record OfEffects() implements Envelope {}
+
     /** Opens a client session, identified by the entry's index and a nonce. */
     record OpenSession(long nonce) implements Envelope {
         public byte[] encode() {
@@ -149,7 +155,10 @@ public sealed interface Envelope {
         /** The version that an entry's data requires; {@link Version#NONE} for every other kind of entry. */
         public static Version in(byte @Nullable [] data) {
             try {
-                return data != null && decode(data) instanceof RequireVersion require ? require.version : Version.NONE;
+                Envelope entry = data == null ? null : decode(data);
+                return entry instanceof RequireVersion require
+                        ? require.version
+                        : entry instanceof OfEffects ? Version.EFFECTS : Version.NONE;
             } catch (MalformedException e) {
                 // An empty entry, or one of a later level, at which a member of this level stops.
                 return Version.NONE;
@@ -174,6 +183,9 @@ public sealed interface Envelope {
         int kind = in.int8("kind");
         if (kind == IN_SESSION) {
             return InSession.read(in);
+        }
+        if (kind == EFFECTS) {
+            return new OfEffects();
         }
         ByteReader.require(kind == FRAMEWORK, "kind", unknown(kind));
         int version = in.int8("version");

@@ -5,6 +5,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryFormatter;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
+import dev.coracle.effects.Returned;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
@@ -52,6 +53,20 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         }
     }
 
+    private record WithEffects(StateMachine.PinnedState effects, StateMachine.PinnedState state)
+            implements StateMachine.PinnedState {
+        @Override
+        public void writeTo(OutputStream out) throws IOException {
+            effects.writeTo(out);
+            state.writeTo(out);
+        }
+
+        @Override
+        public void close() {
+            state.close();
+        }
+    }
+
     /** Receives the marks of verifications, on the applier thread. */
     public interface MarkListener {
         void onMark(long index, long nonce);
@@ -76,6 +91,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
     private final boolean olderMembers;
+    private final EffectHandler<C, R> effects;
+    private final EffectHandler.Commands<R> forEffects = new GuardedCommands();
+    private final LogHolds logHolds = new LogHolds();
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
     private final PinPermit pinPermit = new PinPermit();
@@ -96,7 +114,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             @Nullable EntryFormatter<C> formatter,
             @Nullable Supplier<String> stateText,
             LogFormat format,
-            boolean olderMembers) {
+            boolean olderMembers,
+            EffectHandler<C, R> effects) {
+        this.effects = effects;
         this.machine = machine;
         this.snapshots = snapshots;
         this.commands = format.commandCodec(commands);
@@ -141,6 +161,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     public SnapshotGuard snapshotGuard() {
         return guard;
+    }
+
+    public LogHolds logHolds() {
+        return logHolds;
     }
 
     public PinPermit pinPermit() {
@@ -192,6 +216,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         boolean uncertain = sessions.isExpiryUncertain();
         long sessionBytes = sessions.bytes();
         EntryInfo entry = format.entryInfo(index, context);
+        effects.onEntry(term);
         Object result = applyEntry(entry.withRequiredLevel(required().level()), data);
         // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
         if (index == lastSkippedIndex) {
@@ -228,6 +253,12 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             return apply(entry, command);
         }
         MemberTable table = membership.table();
+        if (envelope instanceof Envelope.OfEffects) {
+            if (!table.required().covers(Version.EFFECTS)) {
+                changed(index, table.withRequired(Version.EFFECTS), membership.configuration());
+            }
+            return effects.apply(entry, data, forEffects);
+        }
         if (envelope instanceof Envelope.ReserveId reserve) {
             long id = table.nextId();
             LOG.debug("id {} is reserved for {}", Long.toUnsignedString(id), reserve.address());
@@ -296,21 +327,47 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     private R apply(EntryInfo entry, byte[] payload) {
         replayedKind.onCommand(entry.index(), payload);
-        if (skips.take(entry.index())) {
-            lastSkippedIndex = entry.index();
-            // A session records the refusal, so retries of the command do not reach the state machine either.
-            throw new CommandRefusedException("an operator has skipped the command, at entry " + entry.index());
-        }
+        effects.beforeCommand();
+        refuseIfSkipped(entry);
         C command = null;
         tracker.begin(entry.index());
         try {
             command = decode(entry, payload);
-            return machine.apply(command, entry);
+            return effects.run(machine, command, entry);
         } catch (Throwable thrown) {
             tracker.threw(command, thrown);
             throw thrown;
         } finally {
             tracker.end();
+        }
+    }
+
+    private void refuseIfSkipped(EntryInfo entry) {
+        if (skips.take(entry.index())) {
+            lastSkippedIndex = entry.index();
+            // A session records the refusal, so retries of the command do not reach the state machine either.
+            throw new CommandRefusedException("an operator has skipped the command, at entry " + entry.index());
+        }
+    }
+
+    private final class GuardedCommands implements EffectHandler.Commands<R> {
+        @Override
+        public R apply(EntryInfo entry, byte[] command) {
+            return Replica.this.apply(entry, command);
+        }
+
+        @Override
+        public <T> T onReturned(EntryInfo entry, Returned message, Supplier<T> code) {
+            refuseIfSkipped(entry);
+            tracker.begin(entry.index());
+            try {
+                return code.get();
+            } catch (Throwable thrown) {
+                tracker.threw(message, thrown);
+                throw thrown;
+            } finally {
+                tracker.end();
+            }
         }
     }
 
@@ -354,7 +411,12 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public boolean reserveSnapshot() {
-        return snapshots.mayPin(required()) && pinPermit.tryAcquireForSnapshot();
+        return effects.mayPin() && snapshots.mayPin(required()) && pinPermit.tryAcquireForSnapshot();
+    }
+
+    @Override
+    public long firstNeededIndex() {
+        return logHolds.first();
     }
 
     @Override
@@ -367,11 +429,13 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         pinPermit.setPinning(true);
         StateMachine.PinnedState state = guard.pin(() -> snapshots.pin(metadata.index(), required()));
         pinPermit.setPinning(false);
+        StateMachine.PinnedState pending = effects.pin();
         SnapshotHead head = new SnapshotHead(
                 membership.table(),
                 sessions.pin(),
                 olderMembers ? null : hash.end(),
-                state instanceof MachineSnapshots.PinnedFiles);
+                state instanceof MachineSnapshots.PinnedFiles,
+                pending != null);
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("a snapshot is taken: {}", ApplicationCode.format(stateText));
         }
@@ -379,6 +443,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 format.writeHead(head, out);
+                if (pending != null) {
+                    pending.writeTo(out);
+                }
                 guard.write(state, new NonClosingStream(out));
             }
 
@@ -400,7 +467,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     /** Pins what a verification compares; empty if the machine offers nothing. */
     public Optional<StateMachine.PinnedState> pinDigest() {
-        return snapshots.pinDigest(required());
+        StateMachine.PinnedState pending = effects.pin();
+        return snapshots.pinDigest(required()).map(state -> pending == null ? state : new WithEffects(pending, state));
     }
 
     @Override
@@ -422,6 +490,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                 head.table().matches(metadata.confState()),
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
+        effects.restore(head.effects() ? restoreProgress.watch(data) : null);
         snapshots.restore(
                 metadata.index(),
                 head.checkpoint(),

@@ -16,15 +16,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * The header before the application's state in a snapshot: magic, version, and the framework's replicated state in
  * length-prefixed sections. Version 1 has only the member table. It is written whenever there is nothing else, so that
- * versions without sessions can read it. Version 3 has the sections of version 2, and announces a checkpoint.
+ * versions without sessions can read it. Version 3 has the sections of version 2, and announces a checkpoint. Versions 4
+ * and 5 are 2 and 3 for a group with effects, which follow the head as {@link Pieces}.
  *
  * @param table the member table
  * @param sessions the client sessions
  * @param hash the rolling hash; null if the snapshot has none
  * @param checkpoint whether a list of files follows, and not a state that the application has written
+ * @param effects whether the group's effects come before that
  */
 public record SnapshotHead(
-        MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash, boolean checkpoint) {
+        MemberTable table,
+        Sessions.Pinned sessions,
+        HashChain.@Nullable Point hash,
+        boolean checkpoint,
+        boolean effects) {
     /** The size of the magic and the version. */
     public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
@@ -35,6 +41,8 @@ public record SnapshotHead(
     private static final long MAGIC = 0x43_6f_72_61_53_6e_61_70L;
 
     private static final int CHECKPOINT_VERSION = 3;
+    private static final int EFFECTS_VERSION = 4;
+    private static final int LAST_VERSION = 5;
 
     private static final int MAX_BYTES = 64 << 20;
 
@@ -43,15 +51,30 @@ public record SnapshotHead(
         this(table, sessions, hash, false);
     }
 
+    /** The header of a group without effects. */
+    public SnapshotHead(
+            MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash, boolean checkpoint) {
+        this(table, sessions, hash, checkpoint, false);
+    }
+
     /** Tells from the first {@link #PREFIX_BYTES} of a snapshot whether it is a checkpoint. */
     public static boolean isOfCheckpoint(byte[] prefix) {
         ByteBuffer in = ByteBuffer.wrap(prefix);
-        return in.getLong() == MAGIC && in.getInt() == CHECKPOINT_VERSION;
+        return in.getLong() == MAGIC && isOfCheckpoint(in.getInt());
+    }
+
+    private static boolean isOfCheckpoint(int version) {
+        return version == CHECKPOINT_VERSION || version == LAST_VERSION;
+    }
+
+    /** Tells from the first {@link #PREFIX_BYTES} of a checkpoint whether it has effects. */
+    public static boolean hasEffects(byte[] prefix) {
+        return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;
     }
 
     /** A copy with another member table. */
     public SnapshotHead with(MemberTable members) {
-        return new SnapshotHead(members, sessions, hash, checkpoint);
+        return new SnapshotHead(members, sessions, hash, checkpoint, effects);
     }
 
     /**
@@ -72,6 +95,9 @@ public record SnapshotHead(
 
     /** The version to write: the lowest that can represent this header. */
     public int version() {
+        if (effects) {
+            return checkpoint ? LAST_VERSION : EFFECTS_VERSION;
+        }
         if (checkpoint) {
             return CHECKPOINT_VERSION;
         }
@@ -104,7 +130,7 @@ public record SnapshotHead(
         data.write(bytes);
     }
 
-    /** Reads the header, and leaves the stream at the start of the application's state. */
+    /** Reads the header, and leaves the stream at the start of the effects or of the application's state. */
     public static SnapshotHead read(InputStream in) throws IOException {
         DataInputStream data = new DataInputStream(in);
         long magic = data.readLong();
@@ -113,7 +139,7 @@ public record SnapshotHead(
                     + Long.toHexString(MAGIC) + ": the framework did not write it");
         }
         int version = data.readInt();
-        if (version < 1 || version > CHECKPOINT_VERSION) {
+        if (version < 1 || version > LAST_VERSION) {
             throw new IOException("the snapshot's version " + version + " is not known here, update this node");
         }
         String section = "member table";
@@ -125,7 +151,11 @@ public record SnapshotHead(
             section = "hash";
             byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
             return new SnapshotHead(
-                    table, sessions, hash.length == 0 ? null : point(hash), version == CHECKPOINT_VERSION);
+                    table,
+                    sessions,
+                    hash.length == 0 ? null : point(hash),
+                    isOfCheckpoint(version),
+                    version >= EFFECTS_VERSION);
         } catch (MalformedException e) {
             throw new IOException("the snapshot's " + section + " cannot be read: " + e.getMessage(), e);
         }

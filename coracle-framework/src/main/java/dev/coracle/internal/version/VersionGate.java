@@ -69,7 +69,8 @@ public final class VersionGate {
         } else {
             Reply<Done> required = Replies.of(
                     done -> {
-                        confirmed = new Confirmed(cluster, needed);
+                        confirmed =
+                                new Confirmed(cluster, known.clusterId == cluster ? known.version.max(needed) : needed);
                         send.run();
                     },
                     failure -> reply.failed(forCommand(needed, failure)));

@@ -8,7 +8,9 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.host.HostPools;
 import dev.coracle.node.host.HostPools.Kind;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -23,9 +25,13 @@ final class RealPools implements World.Pools {
      */
     private static final long STOP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /** How many groups publish one topic at once. */
+    private static final int PUBLISHER_THREADS = 8;
+
     private final World.Threads unshared;
     private final Clock clock;
     private final HostPools pools;
+    private final Map<String, Executor> publishersByTopic = new ConcurrentHashMap<>();
 
     RealPools(World.Threads unshared, String name, Clock clock, Consumer<Throwable> onError) {
         this.unshared = unshared;
@@ -125,6 +131,12 @@ final class RealPools implements World.Pools {
         @Override
         public Executor codecs() {
             return codecs;
+        }
+
+        @Override
+        public Executor publishers(String topic) {
+            return publishersByTopic.computeIfAbsent(
+                    topic, absent -> RealThreads.newPublishers(topic, PUBLISHER_THREADS));
         }
 
         @Override

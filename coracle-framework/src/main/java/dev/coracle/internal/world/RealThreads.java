@@ -11,7 +11,9 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -82,6 +84,24 @@ public final class RealThreads implements World.Threads {
     @Override
     public Executor dependents() {
         return dependents;
+    }
+
+    @Override
+    public Executor publishers(String topic) {
+        return newPublishers(topic, 1);
+    }
+
+    /** Nobody closes the executor, so it has threads only while it is used. Each group gives it one task at a time. */
+    static Executor newPublishers(String topic, int threads) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads,
+                threads,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.shared("coracle-publisher-" + topic));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     @Override

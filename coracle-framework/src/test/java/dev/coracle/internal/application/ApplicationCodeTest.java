@@ -26,7 +26,9 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.effect.EffectRules;
 import dev.coracle.internal.member.Engines;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.internal.state.NativeFormat;
@@ -233,7 +235,8 @@ class ApplicationCodeTest {
                     null,
                     null,
                     NativeFormat.INSTANCE,
-                    false));
+                    false,
+                    new EffectRules<>(new Settings<>(new Echo(), Codec.utf8(), results))));
         }
         long fitting = Sessions.MAX_BYTES / (large.length + 2 * Sessions.OVERHEAD_BYTES);
         for (long i = 1; i <= fitting + 2; i++) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.Journal;
+import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.HashChain.Point;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -171,7 +173,8 @@ class HashChainTest {
                     null,
                     null,
                     NativeFormat.INSTANCE,
-                    false);
+                    false,
+                    new EffectRules<>(new Settings<>(new Journal(), Codec.utf8(), Codec.int64())));
             replica.configurationChanged(1, ConfChangeV2.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 1)), before);
             ends.add(replica.hash().end());
             long other = kind == 0 ? 2 : 3;

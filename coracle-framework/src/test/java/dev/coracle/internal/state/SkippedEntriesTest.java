@@ -7,8 +7,10 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.SessionId;
 import dev.coracle.StartException;
+import dev.coracle.internal.effect.EffectRules;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.settings.EntryName;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.Failure;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +28,8 @@ class SkippedEntriesTest {
                 null,
                 null,
                 NativeFormat.INSTANCE,
-                false);
+                false,
+                new EffectRules<>(new Settings<>(new Journal(), Codec.utf8(), Codec.int64())));
         for (long index : indexes) {
             replica.skips().add("skipEntry", new EntryName(7, index), 7);
         }

@@ -7,6 +7,8 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
+import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.ByteArrayInputStream;
@@ -36,7 +38,8 @@ class SnapshotVersionTest {
                 null,
                 null,
                 NativeFormat.INSTANCE,
-                olderMembers);
+                olderMembers,
+                new EffectRules<>(new Settings<>(journal, Codec.utf8(), Codec.int64())));
     }
 
     private static byte[] snapshot(Replica<String, Long> replica) throws IOException {

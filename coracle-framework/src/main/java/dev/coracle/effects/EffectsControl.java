@@ -1,0 +1,28 @@
+package dev.coracle.effects;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an operator can do about the effects of one group. Each request goes to its leader, may be repeated, and fails with a {@link
+ * RaftException}.
+ */
+public interface EffectsControl {
+    /** Asks what is pending, and why. */
+    CompletableFuture<EffectsStatus> status();
+
+    /** Lets a cluster that was restored or recovered publish its events. Does nothing in another cluster. */
+    CompletableFuture<@Nullable Void> releasePublishers();
+
+    /** Discards the pending events of a topic up to and including an id. A batch that is on its way may still arrive. */
+    CompletableFuture<@Nullable Void> dropEvents(String topic, EffectId upTo);
+
+    /**
+     * Continues the messages to a group that disagrees about the last one, as groups do that were restored from different
+     * moments. What lies between those moments stays lost, or stays applied without its cause. Refused unless the leader
+     * has found such a gap.
+     *
+     * @param group the recipient, such as {@code accounts/3}
+     */
+    CompletableFuture<@Nullable Void> acceptGap(String group);
+}

@@ -1,0 +1,55 @@
+package dev.coracle.effects;
+
+import dev.coracle.Usage;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The pending effects of a group, as one member has them. Later versions may add components: use the accessors.
+ *
+ * @param active whether the effects of commands {@linkplain Effects#areActive count}
+ * @param publishersHeld whether events wait for {@link EffectsControl#releasePublishers}, since the cluster was restored
+ * @param backlogs the topics and recipients for which something is pending
+ * @param timers the number of pending timers
+ * @param overdue for how long the first timer has been due; zero if none is
+ * @param keys the number of {@linkplain Once keys} that are kept, some of which may have expired
+ * @param returned how many of this group's messages have ever been returned
+ * @param usage the memory of the backlogs, the timers and the keys against their limits; empty if the group uses none of them
+ */
+public record EffectsStatus(
+        boolean active,
+        boolean publishersHeld,
+        List<Backlog> backlogs,
+        long timers,
+        Duration overdue,
+        long keys,
+        long returned,
+        List<Usage> usage) {
+    /** What a backlog consists of. */
+    public enum Kind {
+        /** The events of a topic. */
+        EVENTS,
+        /** The messages to a group. */
+        MESSAGES
+    }
+
+    /**
+     * The effects that a topic's publisher or a recipient has not confirmed yet.
+     *
+     * @param kind what they are
+     * @param name the name of the topic or of the group
+     * @param count their number, at least 1
+     * @param age the time since the command of the oldest
+     * @param oldest the id of the oldest
+     * @param newest the id of the newest
+     * @param problem why the last try has failed; empty if it has not, and on followers
+     */
+    public record Backlog(
+            Kind kind, String name, long count, Duration age, EffectId oldest, EffectId newest, String problem) {}
+
+    /** Copies the lists. */
+    public EffectsStatus {
+        backlogs = List.copyOf(backlogs);
+        usage = List.copyOf(usage);
+    }
+}

@@ -1,0 +1,44 @@
+package dev.coracle.effects;
+
+import java.util.Optional;
+
+/** A message that its recipient has refused, and has therefore not applied. */
+public final class Returned {
+    private final String recipient;
+    private final String reason;
+    private final byte[] command;
+
+    /** Creates one from an encoded command. */
+    public Returned(String recipient, String reason, byte[] command) {
+        this.recipient = recipient;
+        this.reason = reason;
+        this.command = command.clone();
+    }
+
+    /** Creates one for a test. */
+    public static <C> Returned of(Recipient<C> recipient, C command, String reason) {
+        return new Returned(recipient.name(), reason, recipient.commands().encode(command));
+    }
+
+    /** The {@linkplain Recipient#name name} of the group or of the set of shards. */
+    public String recipient() {
+        return recipient;
+    }
+
+    /** Why the command was refused, for people. */
+    public String reason() {
+        return reason;
+    }
+
+    /** The command, if it was sent to this recipient or to one of its shards. */
+    public <C> Optional<C> commandFor(Recipient<C> expected) {
+        return expected.name().equals(recipient)
+                ? Optional.of(expected.commands().decode(command.clone()))
+                : Optional.empty();
+    }
+
+    @Override
+    public String toString() {
+        return "a message that \"" + recipient + "\" has refused: " + reason;
+    }
+}

@@ -1,0 +1,282 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.World;
+import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effect.EffectState;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.LogHolds;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Holds and sends a host's parts of {@link ConsistentBackup}s. A backup expires after a minute without a request. Thread-safe. */
+public final class CutSender implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long SNAPSHOT_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final int MAX_BACKUPS = 4;
+
+    /** One group of one backup. The fields that change are confined to the worker. */
+    private static final class Part {
+        final CutSource source;
+        final LogHolds.Hold hold;
+        final BackupSource.Opened snapshot;
+        final InputStream data;
+
+        /** The entries to send are those from the first up to and including the last. */
+        long first;
+
+        long last;
+
+        Part(CutSource source, LogHolds.Hold hold, BackupSource.Opened snapshot) {
+            this.source = source;
+            this.hold = hold;
+            this.snapshot = snapshot;
+            data = snapshot.source().data();
+            last = snapshot.head().lastIndex();
+            first = last + 1;
+            hold.beginAt(first);
+        }
+    }
+
+    private static final class Cut {
+        /** Whoever removes a part releases it. */
+        final Map<String, Part> parts = new ConcurrentSkipListMap<>();
+
+        /** The snapshots that are being taken. The backup is not idle meanwhile. */
+        final AtomicInteger opening = new AtomicInteger();
+
+        volatile long usedNanos;
+        volatile boolean ended;
+    }
+
+    private final Function<String, @Nullable CutSource> sources;
+    private final Timing timing;
+    private final World.Worker worker;
+    private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
+    private final AtomicLong numbers = new AtomicLong();
+
+    /** Kept outside the worker, which drops its tasks when it is closed. Whoever removes one answers it. */
+    private final Map<Long, Reply<byte[]>> unanswered = new ConcurrentSkipListMap<>();
+
+    private volatile boolean closed;
+
+    /**
+     * @param sources gives null for a group whose replica does not run
+     * @param worker may wait for the disk
+     */
+    public CutSender(Function<String, @Nullable CutSource> sources, Timing timing, World.Worker worker) {
+        this.sources = sources;
+        this.timing = timing;
+        this.worker = worker;
+    }
+
+    /** A number for a backup that this host takes itself. Clients choose theirs at random. */
+    public long newNumber() {
+        return numbers.incrementAndGet();
+    }
+
+    /** Replies once, also if the host stops. */
+    public void handle(CutRequest request, Reply<byte[]> caller) {
+        long number = newNumber();
+        unanswered.put(number, caller);
+        Reply<byte[]> reply = Replies.of(
+                bytes -> Optional.ofNullable(unanswered.remove(number)).ifPresent(open -> open.done(bytes)),
+                failure -> fail(number, failure));
+        worker.execute(() -> {
+            try {
+                perform(request, reply);
+            } catch (IOException | StorageException | RuntimeException | OutOfMemoryError e) {
+                reply.failed(Replies.refused(String.valueOf(e.getMessage())));
+            }
+        });
+        if (closed) {
+            close();
+        }
+    }
+
+    private void fail(long number, Failure failure) {
+        Optional.ofNullable(unanswered.remove(number)).ifPresent(open -> open.failed(failure));
+    }
+
+    private void perform(CutRequest request, Reply<byte[]> reply) throws IOException, StorageException {
+        Cut cut = cuts.get(request.backup());
+        if (cut != null) {
+            cut.usedNanos = timing.nanoTime();
+        }
+        switch (request.step()) {
+            case OPEN -> open(cut == null ? begin(request.backup()) : cut, request.group(), reply);
+            case MARK -> mark(partOf(cut, request), request.mark(), reply);
+            case DATA -> reply.done(partOf(cut, request).data.readNBytes(BackupSender.PIECE_BYTES));
+            case ENTRIES -> {
+                byte[] entries = nextEntries(partOf(cut, request));
+                if (entries.length == 0) {
+                    release(Objects.requireNonNull(cut), request.group());
+                }
+                reply.done(entries);
+            }
+            case RENEW -> reply.done(new byte[0]);
+            case CLOSE -> {
+                end(request.backup());
+                reply.done(new byte[0]);
+            }
+        }
+    }
+
+    private static Part partOf(@Nullable Cut cut, CutRequest request) throws IOException {
+        Part part = cut == null ? null : cut.parts.get(request.group());
+        if (part == null) {
+            throw new IOException(
+                    "this backup expired after a minute without a request, or its host has restarted: start it again");
+        }
+        return part;
+    }
+
+    private Cut begin(long number) throws IOException {
+        if (cuts.size() >= MAX_BACKUPS) {
+            throw new IOException("the host is sending " + MAX_BACKUPS + " backups already: retry later");
+        }
+        Cut cut = new Cut();
+        cut.usedNanos = timing.nanoTime();
+        cuts.put(number, cut);
+        expireLater(number, cut);
+        return cut;
+    }
+
+    private void expireLater(long number, Cut cut) {
+        worker.schedule(
+                () -> {
+                    if (cut.opening.get() == 0 && timing.nanoTime() - cut.usedNanos >= IDLE_NANOS) {
+                        end(number);
+                    } else if (!cut.ended) {
+                        expireLater(number, cut);
+                    }
+                },
+                IDLE_NANOS / 4);
+    }
+
+    private void open(Cut cut, String group, Reply<byte[]> reply) {
+        CutSource source = sources.apply(group);
+        if (source == null) {
+            reply.done(new byte[0]);
+            return;
+        }
+        release(cut, group);
+        LogHolds.Hold hold = source.holds().open();
+        cut.opening.incrementAndGet();
+        Consumer<Failure> onFailure = failure -> {
+            cut.opening.decrementAndGet();
+            hold.close();
+            reply.failed(failure);
+        };
+        Consumer<BackupSource.Opened> onOpened = snapshot -> {
+            release(cut.parts.put(group, new Part(source, hold, snapshot)));
+            cut.usedNanos = timing.nanoTime();
+            cut.opening.decrementAndGet();
+            if (cut.ended || closed) {
+                release(cut, group);
+            }
+            // Both are read after the snapshot, so they are at least what it has.
+            reply.done(new ByteWriter()
+                    .bool(source.effects().origin().hasBegun())
+                    .int64(source.effects().mark())
+                    .rest(snapshot.head().encode())
+                    .toByteArray());
+        };
+        source.snapshots()
+                .open(
+                        timing.nanoTime() + SNAPSHOT_NANOS,
+                        Replies.of(onOpened, onFailure),
+                        unreadable -> onFailure.accept(Replies.refused(String.valueOf(unreadable.getMessage()))));
+    }
+
+    private void mark(Part part, long mark, Reply<byte[]> reply) {
+        EffectState effects = part.source.effects();
+        Reply<Long> applied = Replies.onDone(
+                reply,
+                index -> worker.execute(() -> {
+                    OptionalLong last = mark == 0 && !effects.origin().hasBegun()
+                            ? OptionalLong.of(part.last)
+                            : effects.lastIndexBefore(mark);
+                    if (last.isPresent()) {
+                        part.last = last.getAsLong();
+                        reply.done(ByteWriter.bytesOf(part.last));
+                    } else {
+                        reply.failed(
+                                Replies.refused("its effects have just begun, or its replica has received a snapshot"));
+                    }
+                }));
+        if (mark == 0) {
+            part.source.catchUp(timing.requestDeadlineNanos(), applied);
+        } else {
+            part.source.mark(mark, timing.requestDeadlineNanos(), applied);
+        }
+    }
+
+    private static byte[] nextEntries(Part part) throws IOException, StorageException {
+        ByteWriter out = new ByteWriter();
+        if (part.first <= part.last) {
+            List<Entry> entries = part.source.log().read(part.first, part.last + 1, BackupSender.PIECE_BYTES);
+            if (entries.isEmpty()) {
+                throw new IOException(
+                        "entry " + part.first
+                                + " is gone, since the replica has stopped, has received a snapshot, or has a full disk: start the backup again");
+            }
+            entries.forEach(entry -> out.bytes(EtcdCodec.INSTANCE.entries().encode(entry)));
+            part.first += entries.size();
+        }
+        return out.toByteArray();
+    }
+
+    private void end(long number) {
+        Cut cut = cuts.remove(number);
+        if (cut != null) {
+            cut.ended = true;
+            cut.parts.keySet().forEach(group -> release(cut, group));
+        }
+    }
+
+    private static void release(Cut cut, String group) {
+        release(cut.parts.remove(group));
+    }
+
+    private static void release(@Nullable Part part) {
+        if (part != null) {
+            part.hold.close();
+            try {
+                part.snapshot.source().close();
+            } catch (IOException e) {
+                LOG.warn("closing a snapshot failed: {}", e.toString());
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        cuts.keySet().forEach(this::end);
+        unanswered
+                .keySet()
+                .forEach(number -> fail(number, Replies.failure(Failure.Kind.STOPPED, "the host has stopped")));
+    }
+}

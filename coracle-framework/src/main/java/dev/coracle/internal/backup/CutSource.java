@@ -1,0 +1,42 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.delivery.Control;
+import dev.coracle.internal.delivery.ControlTask;
+import dev.coracle.internal.effect.EffectState;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.state.LogHolds;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import java.util.List;
+import java.util.Objects;
+
+/** One replica as a part of a {@link ConsistentBackup}: a snapshot, and the entries from there up to a mark. Thread-safe. */
+public record CutSource(
+        BackupSource snapshots,
+        LogHolds holds,
+        EffectState effects,
+        Control control,
+        Route route,
+        NodeSlot node,
+        Log log) {
+    /** Reads applied entries from the range [low, high). Returns none if they are gone. */
+    public interface Log {
+        List<Entry> read(long low, long high, long maxBytes) throws StorageException;
+    }
+
+    /** Makes the group reach a mark, unless its effects have not begun. Succeeds when this replica has applied that. */
+    void mark(long mark, long deadlineNanos, Reply<Long> reply) {
+        ControlTask task = new ControlTask(ControlTask.Action.MARK, "", new EffectId(0, mark, 0), control);
+        new Attempt<>(route, task, deadlineNanos, Replies.onDone(reply, status -> catchUp(deadlineNanos, reply)))
+                .begin();
+    }
+
+    void catchUp(long deadlineNanos, Reply<Long> reply) {
+        Objects.requireNonNull(node.get()).read(deadlineNanos, reply);
+    }
+}

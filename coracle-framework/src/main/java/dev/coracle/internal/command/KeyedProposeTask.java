@@ -1,0 +1,37 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/** Replicates a command with a key. */
+public final class KeyedProposeTask<R extends @Nullable Object> extends CommandTask<R> {
+    /** @param data an {@code EffectEntry.Keyed}, whose expiry the leader sets */
+    public KeyedProposeTask(byte[] data, Version needed, Codec<R> results) {
+        super(data, needed, results);
+    }
+
+    @Override
+    public int kind() {
+        return CallKind.PROPOSE_WITH_KEY;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true; // The key deduplicates retries.
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
+        local.propose(data, needed, deadlineNanos, Replies.onDone(reply, outcome -> complete(outcome, reply)));
+    }
+}

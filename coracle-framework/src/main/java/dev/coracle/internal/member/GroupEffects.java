@@ -1,0 +1,106 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Usage;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.delivery.Activation;
+import dev.coracle.internal.delivery.Admission;
+import dev.coracle.internal.delivery.Alarms;
+import dev.coracle.internal.delivery.ClockCheck;
+import dev.coracle.internal.delivery.Control;
+import dev.coracle.internal.delivery.Couriers;
+import dev.coracle.internal.delivery.EffectReport;
+import dev.coracle.internal.delivery.Lanes;
+import dev.coracle.internal.delivery.LeaderWork;
+import dev.coracle.internal.delivery.LeaderWorker;
+import dev.coracle.internal.delivery.Limits;
+import dev.coracle.internal.delivery.MessageIntake;
+import dev.coracle.internal.delivery.Proposals;
+import dev.coracle.internal.delivery.Publishers;
+import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.effect.EffectState;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.version.VersionGate;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Assembles the leader's work on one group's effects. A group that uses none starts no thread for them. */
+public final class GroupEffects implements AutoCloseable {
+    final Admission admission;
+    final MessageIntake<?> intake;
+    final LeaderWork work;
+    private final EffectState state;
+    private final Limits limits;
+    private final LeaderWorker worker;
+    private final EffectReport report;
+    private final ClockCheck clocks;
+    private final Control control;
+
+    GroupEffects(
+            Settings<?, ?, ?> settings,
+            EffectRules<?, ?> rules,
+            MemberResources resources,
+            NodeSlot node,
+            GroupContext context,
+            MemberView view,
+            VersionGate gate) {
+        GroupIdentity identity = context.identity();
+        Proposals proposals = new Proposals(node, resources.timing);
+        state = rules.state();
+        limits = new Limits(state, settings, resources.threads.heap());
+        // A host runs the workers of this name where the application cannot block them.
+        worker = new LeaderWorker(() -> resources.threads.worker(
+                "coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
+        Activation activation =
+                new Activation(rules, settings, identity, proposals, resources.timer, gate, context.versions());
+        Lanes lanes = new Lanes(
+                state,
+                new Publishers(settings, resources.threads::publishers, identity.clusterId()),
+                new Couriers(context.recipients(), proposals, gate, limits),
+                proposals,
+                worker,
+                resources.log);
+        work = new LeaderWork(activation, lanes, new Alarms(state, limits, proposals, worker), proposals, worker);
+        report = new EffectReport(state, limits, lanes, proposals, identity.clusterId());
+        clocks = new ClockCheck(state, proposals, view::members, context.caller(), worker);
+        admission = new Admission(
+                state, activation, limits, report, settings, context.dialect().format(), resources.timing.clock());
+        intake = new MessageIntake<>(settings, state, activation, limits, report, proposals);
+        control = new Control(state, report, proposals, work, identity.clusterId());
+        state.onChange(() -> {
+            limits.account();
+            if (state.sizes().backlog() + state.sizes().timers() > 0) {
+                work.wake();
+            }
+        });
+    }
+
+    List<String> warnings() {
+        return Stream.concat(report.warnings().stream(), clocks.warnings().stream())
+                .toList();
+    }
+
+    List<Usage> usage() {
+        return limits.usage();
+    }
+
+    public EffectsStatus status() {
+        return report.status();
+    }
+
+    public EffectState state() {
+        return state;
+    }
+
+    public Control control() {
+        return control;
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+        limits.close();
+    }
+}

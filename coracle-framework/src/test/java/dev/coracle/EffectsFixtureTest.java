@@ -1,0 +1,62 @@
+package dev.coracle;
+
+import static dev.coracle.Cluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Publisher;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The file {@code effects-1/backup} is a backup of a stopped host, written when effects were introduced. Each of its groups has a
+ * snapshot with pending effects and entries behind it, and the group {@code disk} has checkpoints. Never write it again.
+ */
+@Timeout(90)
+class EffectsFixtureTest {
+    static final GroupType<String, Long, Scripted> ON_DISK =
+            GroupType.of("disk", group -> new Scripted.OnDisk(), Codec.utf8(), Codec.int64());
+
+    static RaftHostBuilder declare(RaftHostBuilder builder) {
+        return builder.group("a", Scripted.TYPE).shards("s", Scripted.TYPE, 2).group("disk", ON_DISK);
+    }
+
+    @Test
+    void itsPendingEffectsAreCarriedOut(@TempDir Path directory) throws Exception {
+        Set<String> published = ConcurrentHashMap.newKeySet();
+        try (Hosts hosts = new Hosts(directory);
+                InputStream backup = EffectsFixtureTest.class.getResourceAsStream("/effects-1/backup")) {
+            StoppedHost.restore(
+                    hosts.directory(1), StoppedHost.Source.host(backup).publishing());
+            RaftHost host = hosts.start(
+                    1,
+                    declare(hosts.alone(1))
+                            .group("later", Scripted.TYPE)
+                            .publisher(
+                                    Scripted.NEWS,
+                                    Publisher.blocking(events -> events.forEach(
+                                            event -> published.add(event.group() + " " + event.value())))));
+
+            until("the events", () -> published.containsAll(List.of("a one", "a two", "disk one", "disk two")));
+            until(
+                    "the messages",
+                    () -> host.client("later", Scripted.TYPE).query("hello").join() == 4);
+            for (String group : List.of("a", "disk")) {
+                EffectsStatus status =
+                        host.replica(group).orElseThrow().effects().status().join();
+                assertThat(List.of(status.timers(), status.keys(), status.returned()))
+                        .containsExactly(3L, 2L, 2L);
+            }
+            host.client("a", Scripted.TYPE).propose("send s k got").join();
+            until(
+                    "the next message",
+                    () -> host.shards("s", Scripted.TYPE).of("k").query("got").join() == 5);
+        }
+    }
+}
