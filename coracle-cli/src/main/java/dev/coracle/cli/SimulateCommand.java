@@ -57,6 +57,11 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates hosts, each with several groups and shards on one log and one port.")
     private boolean hosts;
 
+    @Option(
+            names = "--effects",
+            description = "Simulates events, timers, messages and keys, on single members and on hosts.")
+    private boolean effects;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -115,6 +120,10 @@ final class SimulateCommand implements Callable<Integer> {
         require(!store || !disk, "--disk: must not be given with --store, whose state is on the heap");
         require(!pods || !(store || disk), "--pods: must not be given with --store or --disk");
         require(!hosts || !(store || disk || pods), "--hosts: must not be given with --store, --disk or --pods");
+        require(
+                !effects || !(store || disk || pods || hosts),
+                "--effects: must not be given with --store, --disk, --pods or --hosts");
+
         Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
@@ -142,6 +151,9 @@ final class SimulateCommand implements Callable<Integer> {
     }
 
     private Simulation<?, ?, ?> chosenSimulation() {
+        if (effects) {
+            return Simulation.ofEffects();
+        }
         if (store) {
             return Simulation.ofSharedStructures();
         }
@@ -215,6 +227,7 @@ final class SimulateCommand implements Callable<Integer> {
                 + (disk ? " --disk" : "")
                 + (pods ? " --pods" : "")
                 + (hosts ? " --hosts" : "")
+                + (effects ? " --effects" : "")
                 + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options

@@ -217,5 +217,26 @@ public enum Invariant {
     TROUBLE_IS_REPORTED,
 
     /** A process whose own member has a hanging or full disk still gets its turns and its events, and learns of lost holds. */
-    STALLED_MEMBER_BLOCKS_NOBODY
+    STALLED_MEMBER_BLOCKS_NOBODY,
+
+    /** Each event of an applied command arrives, in order. A repetition has its first id, and ids rise even across a restore. */
+    EVENTS_ARRIVE_IN_ORDER,
+
+    /** A restored cluster publishes nothing until it is told to. */
+    RESTORED_EVENTS_WAIT,
+
+    /** A timer fires once, not before its time and not before an earlier one, unless it was cancelled or replaced. */
+    TIMERS_FIRE_ONCE,
+
+    /** Each message is either applied or returned, once and in order, also in a cluster that was restored from a backup of hosts. */
+    MESSAGES_APPLY_ONCE,
+
+    /** A command with a key is applied once, and each repetition gets the first outcome. */
+    KEYS_APPLY_ONCE,
+
+    /** A group whose effects cannot be carried out refuses commands at its limit. */
+    EFFECTS_BOUNDED,
+
+    /** After the faults, all pending effects are carried out, also in a ring of full groups. */
+    EFFECTS_COMPLETE
 }

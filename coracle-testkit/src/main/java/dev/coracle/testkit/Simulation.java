@@ -6,6 +6,7 @@ import dev.coracle.testkit.internal.base.DeltaDebugging;
 import dev.coracle.testkit.internal.base.MutedLogs;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.run.EffectsRun;
 import dev.coracle.testkit.internal.run.HostRun;
 import dev.coracle.testkit.internal.run.PodRun;
 import dev.coracle.testkit.internal.run.SeedRun;
@@ -130,6 +131,14 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 0,
                 Plan.ALL,
                 null);
+    }
+
+    /**
+     * Returns a simulation of events, timers, messages between groups, and keys. Even seeds run single members and odd ones hosts.
+     * Half of them end with a restore from an older state.
+     */
+    public static Simulation<?, ?, ?> ofEffects() {
+        return new Simulation<>(EffectsRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**

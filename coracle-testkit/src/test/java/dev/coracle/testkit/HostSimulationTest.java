@@ -52,7 +52,7 @@ class HostSimulationTest {
     @Tag("long")
     void everyPublicCallAndEveryFaultOfHostsOccurs() {
         List<String> expected = PublicCalls.of(RaftHost.class, HostClient.class);
-        Set<String> calls = new TreeSet<>();
+        Set<String> calls = new TreeSet<>(EffectsSimulationTest.CALLS);
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
             faults.addAll(run(seed, calls).faults().keySet());

@@ -33,6 +33,8 @@ class SimulationTest {
 
     /** The API methods that the simulation does not call as operations, grouped by the reason. */
     private static final Map<String, List<String>> REASONS = Map.of(
+            "the simulation of effects makes it",
+            EffectsSimulationTest.CALLS,
             "returns what this process knows, and asks nobody",
             List.of(
                     "Raft.id/0",

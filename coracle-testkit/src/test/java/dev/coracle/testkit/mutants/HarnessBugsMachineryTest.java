@@ -35,7 +35,13 @@ class HarnessBugsMachineryTest {
     void eachBugCanBePlantedAndHasAUniqueName() {
         Set<String> names = new HashSet<>();
         for (List<Mutant> list : List.of(
-                HarnessBugs.ALL, HarnessBugs.ELUSIVE, StoreBugs.ALL, CheckpointBugs.ALL, PodBugs.ALL, HostBugs.ALL)) {
+                HarnessBugs.ALL,
+                HarnessBugs.ELUSIVE,
+                StoreBugs.ALL,
+                CheckpointBugs.ALL,
+                PodBugs.ALL,
+                HostBugs.ALL,
+                EffectBugs.ALL)) {
             for (Mutant mutant : list) {
                 assertThat(mutant.plantIn(ProjectCopy.source(mutant.file()))).isNotEmpty();
                 assertThat(names.add(mutant.name())).as(mutant.name()).isTrue();

@@ -53,7 +53,9 @@ final class HarnessHunt {
                 Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))),
                 LongStream.concat(known, LongStream.rangeClosed(1, seeds)).distinct(),
                 counts,
-                HostBugs.ALL.contains(mutant) ? "hosts" : simulationFor(mutant.file()));
+                EffectBugs.ALL.contains(mutant)
+                        ? "effects"
+                        : HostBugs.ALL.contains(mutant) ? "hosts" : simulationFor(mutant.file()));
         if (found.isPresent()) {
             KNOWN.found(mutant, Long.toString(found.get().seed()));
         }

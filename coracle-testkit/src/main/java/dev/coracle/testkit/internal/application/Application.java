@@ -11,6 +11,8 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
 import dev.coracle.raft.Check;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Workload;
@@ -110,7 +112,10 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      * @param adapter lets the caller put a wrapper around the workload's state machine
      */
     public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
-        return new Machine(host, adapter);
+        S state = workload.newMachine();
+        return state instanceof ActiveStateMachine
+                ? new ActiveMachine(host, state, adapter)
+                : new Machine(host, state, adapter);
     }
 
     /** Creates the state machine for a hosted replica whose state {@link DiskMachines} keeps on the simulated disk. */
@@ -188,7 +193,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder(
             Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
-        return Raft.builder(
+        RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder = Raft.builder(
                         machine,
                         releases.leveled(Codec.of(commands::encode, bytes -> decode(host, bytes))),
                         Codec.of(this::encode, results::decode))
@@ -196,6 +201,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
                 .commandVersion(releases::neededBy)
                 .commandCheck(command -> check(host, command))
                 .listener(listener(host));
+        return machine instanceof ActiveStateMachine
+                ? builder.publisher(WorkloadEffects.TOPIC, WorkloadEffects.DISCARD)
+                : builder;
     }
 
     /**
@@ -289,7 +297,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
      */
     private final class MachineOnDisk extends Machine implements DiskStateMachine<Numbered<C>, Numbered<R>> {
         MachineOnDisk(Host host) {
-            super(host, UnaryOperator.identity());
+            super(host, workload.newMachine(), UnaryOperator.identity());
         }
 
         @Override
@@ -308,14 +316,37 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
     }
 
+    /** Gives a workload's machine its effects. The commands of its timers are no requests, and have the number 0. */
+    private final class ActiveMachine extends Machine implements ActiveStateMachine<Numbered<C>, Numbered<R>> {
+        ActiveMachine(Host host, S state, UnaryOperator<StateMachine<C, R>> adapter) {
+            super(host, state, adapter);
+        }
+
+        @Override
+        public Numbered<R> apply(Numbered<C> request, Effects<Numbered<C>> effects) {
+            throw Check.unreachable("members pass the entry with each command");
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
+        public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
+            EntryInfo inner = entry.withEffects(
+                    new WorkloadEffects<>((Effects<Numbered<C>>) entry.effects().orElseThrow()));
+            return request.number() == 0
+                    ? new Numbered<>(0, applyToWorkload(request, inner))
+                    : super.apply(request, inner);
+        }
+    }
+
     /** The state machine of a member. Each start of the member creates a new instance. */
     public class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
-        private final S state = workload.newMachine();
+        private final S state;
         private final StateMachine<C, R> applied;
         private final Host host;
         private long lastIndex;
 
-        private Machine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
+        private Machine(Host host, S state, UnaryOperator<StateMachine<C, R>> adapter) {
+            this.state = state;
             this.host = host;
             this.applied = adapter.apply(state);
         }
@@ -337,11 +368,15 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
                 throw new SkipSettings.BadCommandException(request.number(), entry.index());
             }
             releases.onApplied(host, request, entry);
-            C command = request.value();
-            R result = command == null ? null : applied.apply(command, entry);
+            R result = applyToWorkload(request, entry);
             ledger.onApplied(request.number(), entry.index());
             reach(entry.index());
             return new Numbered<>(request.number(), result);
+        }
+
+        final @Nullable R applyToWorkload(Numbered<C> request, EntryInfo entry) {
+            C command = request.value();
+            return command == null ? null : applied.apply(command, entry);
         }
 
         @Override

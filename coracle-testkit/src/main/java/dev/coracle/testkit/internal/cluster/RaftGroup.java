@@ -7,6 +7,7 @@ import dev.coracle.Raft;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
+import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.node.Failure;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.NodeView;
@@ -158,6 +159,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     StateMachine<C, R> observe(int host, StateMachine<C, R> own) {
         MemberState state = state(host);
         SimProcess process = processes.process(host);
+        if (own instanceof ActiveStateMachine) {
+            // Timers follow the calendar of whoever leads.
+            state.host.synchronizeCalendar();
+        }
         StateMachineChecker<C, R>.CheckedMachine machine =
                 machineChecker.watch("member " + host, own, diskMachines == null ? adapt(state.host, own) : own);
         machine.setBeforePin(process::beforePin);

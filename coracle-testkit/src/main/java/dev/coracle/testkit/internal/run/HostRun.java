@@ -13,6 +13,7 @@ import dev.coracle.testkit.Workload;
 import dev.coracle.testkit.history.History;
 import dev.coracle.testkit.internal.application.Application;
 import dev.coracle.testkit.internal.application.Releases;
+import dev.coracle.testkit.internal.application.WorkloadEffects;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.HostCluster;
@@ -104,6 +105,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         cluster = new HostCluster(processes, (host, builder) -> {
             builder.heartbeatTicks(heartbeatTicks)
                     .segmentBytes(segmentBytes)
+                    .publisher(WorkloadEffects.TOPIC, WorkloadEffects.DISCARD)
                     .applicationVersion(releases.install(host));
             if (isShortOfMemory) {
                 Objects.requireNonNull(host.process()).setHeap(TINY_HEAP);

@@ -142,6 +142,22 @@ final class HostScenarios extends FinalScenarios {
         until(Invariant.RECOVERY, () -> runsAllGroups(List.of(first, second)), "the restored groups do not grow");
     }
 
+    /** Loses all hosts, and starts a new one from a backup that lacks their newest commands. */
+    void replaceByOlderState(StoppedHost.Source backup) {
+        crashAll();
+        int first = addHost();
+        processes.note("host " + first + ": an older backup is restored");
+        try {
+            cluster.maintain(first, world -> StoppedHost.restore(MemberFiles.DIRECTORY, world, backup));
+        } catch (IOException | StartException | StorageException e) {
+            throw unusable(e);
+        }
+        cluster.hostedGroups().forEach(group -> group.machineChecker().forget());
+        cluster.machineChecker().forget();
+        operator.retireAllBut(first);
+        cluster.startRestored(first);
+    }
+
     private int addHost() {
         operator.onHostAdded();
         return processes.addHost();

@@ -139,6 +139,11 @@ final class RunSteps {
                 done += operation.outcome() == Outcome.OK ? 1 : 0;
             }
         }
+        return report(seed, faults, operations, done);
+    }
+
+    /** The same for clients that keep no history. */
+    SeedReport report(long seed, Map<Fault, Integer> faults, int operations, int done) {
         return new SeedReport(
                 seed,
                 processes.network().trace(),

@@ -4,6 +4,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.EventQueue;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * A simulated machine. It has an address, a clock, a disk that outlives its processes, and at most one running process.
  */
 public final class Host {
+    /** The true time when a simulation begins. */
+    private static final Instant EPOCH = Instant.parse("2030-01-01T00:00:00Z");
+
     private static final long DISK_NANOS = 100_000;
 
     private String address;
@@ -362,15 +366,37 @@ public final class Host {
         clock.jump(nanos);
     }
 
+    /** Sets the calendar to the true time plus a difference. Until then it shows any time, and differs from host to host. */
+    public void setCalendar(long aheadMillis) {
+        clock.calendarOffsetMillis = 0L;
+        clock.calendarOffsetMillis =
+                EPOCH.toEpochMilli() + clock.events.nowNanos() / 1_000_000 + aheadMillis - clock.timeMillis();
+    }
+
+    /** Sets the calendar to the true time, unless it has been set. */
+    public void synchronizeCalendar() {
+        if (clock.calendarOffsetMillis == null) {
+            setCalendar(0);
+        }
+    }
+
     private static final class HostClock implements Clock {
         private final EventQueue events;
         private long baseNanos;
         private long sinceNanos;
         private int driftPartsPerMillion;
 
+        /** What the calendar has more than the monotonic clock; null until the calendar is set. */
+        private @Nullable Long calendarOffsetMillis;
+
         HostClock(EventQueue events, long baseNanos) {
             this.events = events;
             this.baseNanos = baseNanos;
+        }
+
+        @Override
+        public long timeMillis() {
+            return Clock.super.timeMillis() + (calendarOffsetMillis == null ? 0 : calendarOffsetMillis);
         }
 
         @Override

@@ -1,0 +1,54 @@
+package dev.coracle.testkit.internal.application;
+
+import dev.coracle.Codec;
+import dev.coracle.EntryInfo;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Recipient;
+import dev.coracle.effects.Topic;
+import dev.coracle.testkit.internal.base.Numbered;
+import java.time.Instant;
+
+/** The effects of a workload's machine, within the {@link Application} that numbers its commands. */
+public record WorkloadEffects<C>(Effects<Numbered<C>> outer) implements Effects<C> {
+    /** Takes the events of all topics, so that the members compare and store them. */
+    public static final Topic<byte[]> TOPIC = Topic.of("workload", Codec.bytes());
+
+    public static final Publisher<byte[]> DISCARD = Publisher.blocking(events -> {});
+
+    @Override
+    public EntryInfo entry() {
+        return outer.entry();
+    }
+
+    @Override
+    public boolean areActive() {
+        return outer.areActive();
+    }
+
+    @Override
+    public <T> void emit(Topic<T> topic, T event) {
+        outer.emit(TOPIC, topic.codec().encode(event));
+    }
+
+    @Override
+    public void schedule(String name, Instant time, C command) {
+        outer.schedule(name, time, new Numbered<>(0, command));
+    }
+
+    @Override
+    public void cancel(String name) {
+        outer.cancel(name);
+    }
+
+    /** A workload has no other groups, so its messages are treated like events. */
+    @Override
+    public <T> void send(Recipient<T> recipient, T command) {
+        outer.emit(TOPIC, recipient.commands().encode(command));
+    }
+
+    @Override
+    public long backlog(Recipient<?> recipient) {
+        return 0;
+    }
+}

@@ -1,0 +1,117 @@
+package dev.coracle.testkit.internal.effects;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Publisher;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.BugException;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** The system that gets the events of all groups. While faults last, its publishers throw, fail and are late. */
+public final class Receiver {
+    /** What has arrived from one group. */
+    private static final class Stream {
+        final NavigableMap<EffectId, Tally.Emitted> events = new TreeMap<>();
+
+        /** Whether the next event may repeat a sequence number, since the group has lost its newest commands. */
+        boolean mayFallBack;
+    }
+
+    private final Processes processes;
+    private final SplittableRandom random;
+    private final Map<String, Stream> bySource = new HashMap<>();
+    private final Map<String, Stream> byGroup = new HashMap<>();
+    private boolean faulty;
+    private boolean down;
+    private boolean held;
+
+    public Receiver(Processes processes, SplittableRandom random) {
+        this.processes = processes;
+        this.random = random;
+    }
+
+    public void setFaulty(boolean value) {
+        faulty = value;
+    }
+
+    /** While it is down, every batch fails. */
+    public void setDown(boolean value) {
+        down = value;
+    }
+
+    /** Called when a restored cluster is about to start, with true, and before its publishers are released. */
+    public void setHeld(boolean value) {
+        held = value;
+    }
+
+    /** Called when the groups continue from an older state. */
+    public void onRestore() {
+        bySource.values().forEach(stream -> stream.mayFallBack = true);
+    }
+
+    public boolean hasGot(String group, Tally.Emitted event) {
+        Stream stream = byGroup.get(group);
+        return event.sequence() == 0 || (stream != null && stream.events.containsValue(event));
+    }
+
+    /** The publisher of a host's current process. */
+    public Publisher<Tally.Emitted> publisherOf(Host host) {
+        SimProcess process = Objects.requireNonNull(host.process());
+        return events -> {
+            if (held) {
+                processes.violated(Invariant.RESTORED_EVENTS_WAIT, host.address() + " publishes " + events.get(0));
+            }
+            int fate = down ? 0 : faulty ? random.nextInt(12) : -1;
+            if (fate == 0) {
+                throw new BugError();
+            }
+            CompletableFuture<Boolean> stored = new CompletableFuture<>();
+            long delayNanos = random.nextLong(fate == 1 ? 8 * Timing.ELECTION_NANOS : Timing.ELECTION_NANOS / 20);
+            // The events arrive even if their process has ended.
+            processes.after(Duration.ofNanos(delayNanos), () -> {
+                events.subList(0, fate == 2 ? random.nextInt(events.size() + 1) : events.size())
+                        .forEach(this::take);
+                process.after(0, () -> {
+                    if (fate == 2) {
+                        stored.completeExceptionally(new BugException());
+                    } else {
+                        stored.complete(true);
+                    }
+                });
+            });
+            return stored;
+        };
+    }
+
+    private void take(Event<Tally.Emitted> event) {
+        Stream stream = bySource.computeIfAbsent(event.source(), source -> new Stream());
+        byGroup.put(event.group(), stream);
+        Map.Entry<EffectId, Tally.Emitted> last = stream.events.lastEntry();
+        long expected = last == null ? 1 : last.getValue().sequence() + 1;
+        long sequence = event.value().sequence();
+        if (last != null && !event.id().isAfter(last.getKey())) {
+            if (!event.value().equals(stream.events.get(event.id()))) {
+                processes.violated(
+                        Invariant.EVENTS_ARRIVE_IN_ORDER, event + " is no repetition, and comes after " + last);
+            }
+        } else if (sequence == expected || (stream.mayFallBack && sequence > 0 && sequence < expected)) {
+            stream.mayFallBack &= sequence == expected;
+            stream.events.put(event.id(), event.value());
+        } else {
+            processes.violated(
+                    Invariant.EVENTS_ARRIVE_IN_ORDER, event + " arrives, and number " + expected + " is next");
+        }
+    }
+}

@@ -1,0 +1,296 @@
+package dev.coracle.testkit.internal.effects;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
+import dev.coracle.StateMachine;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Returned;
+import dev.coracle.effects.Topic;
+import dev.coracle.raft.Check;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.ViolationSink;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A state machine that counts its effects, and checks each timer, message and key against those counts. The counts are its state,
+ * so the checks also hold after any snapshot or restore. Its result is the number of commands so far.
+ */
+public class Tally implements StateMachine<Order, Long> {
+    public static final Topic<Emitted> TOPIC = Topic.of("counts", Emitted.CODEC);
+
+    /** Few names, so that timers are often replaced and cancelled. */
+    private static final int TIMER_NAMES = 6;
+
+    private static final int MAX_DELAY_MILLIS = 1_500;
+    private static final int FLOOD_MESSAGES = 40;
+
+    /**
+     * An event.
+     *
+     * @param sequence counts the group's events from 1; 0 for one of a refused command
+     * @param index that of its command's entry
+     */
+    public record Emitted(long sequence, long index) {
+        static final Codec<Emitted> CODEC = Codec.of(
+                event -> ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(event.sequence)
+                        .putLong(event.index)
+                        .array(),
+                bytes -> new Emitted(
+                        ByteBuffer.wrap(bytes).getLong(), ByteBuffer.wrap(bytes).getLong(Long.BYTES)));
+    }
+
+    /**
+     * What the machines of a run have in common.
+     *
+     * @param keepsKeys whether no key expires during the run
+     */
+    public record Rules(Layout layout, boolean keepsKeys, ViolationSink violations) {}
+
+    private final Rules rules;
+    private final int group;
+
+    /**
+     * The whole state: counters, such as "sent 2" for the messages to group 2, and the time and sequence of each pending timer.
+     * Counters that are 0 are left out.
+     */
+    private final NavigableMap<String, Long> counts = new TreeMap<>();
+
+    Tally(Rules rules, int group) {
+        this.rules = rules;
+        this.group = group;
+    }
+
+    /** @param marksDisk whether the machine must tell a host that its group is on disk */
+    public static Tally of(Rules rules, int group, boolean marksDisk) {
+        return group >= rules.layout.active()
+                ? new Tally(rules, group)
+                : marksDisk ? new OnDisk(rules, group) : new Active(rules, group);
+    }
+
+    private long count(String name) {
+        return counts.getOrDefault(name, 0L);
+    }
+
+    private int next(String name) {
+        return Math.toIntExact(counts.merge(name, 1L, Long::sum));
+    }
+
+    /** The last event. */
+    public Emitted lastEvent() {
+        return new Emitted(count("events"), count("last event"));
+    }
+
+    /** What is still to come from this group, given the machines of all groups; empty if there is nothing. */
+    public List<String> pending(List<Tally> all) {
+        List<String> pending = new ArrayList<>(counts.subMap("due ", "due!").keySet());
+        for (int other = 0; other < all.size(); other++) {
+            long unreceived = count("sent " + other) - all.get(other).count("received " + group);
+            long unreturned = count("unwanted " + other) - count("refunded " + other);
+            if (unreceived != 0 || unreturned != 0) {
+                pending.add(unreceived + " messages and " + unreturned + " returns between " + group + " and " + other);
+            }
+        }
+        return pending;
+    }
+
+    @Override
+    public Long apply(Order order) {
+        return count(order, null);
+    }
+
+    final Long count(Order order, @Nullable Effects<Order> effects) {
+        switch (order.kind()) {
+            case DOOMED, UNWANTED -> {
+                if (effects != null) {
+                    effects.emit(TOPIC, new Emitted(0, 0));
+                    effects.schedule("doomed", effects.now(), new Order(Order.Kind.TIMER, -1, 0, 0, 0));
+                }
+                throw new CommandRefusedException("refused after " + count("commands") + " commands");
+            }
+            case WORK -> {
+                if (order.subject() != 0 && rules.keepsKeys && next("key " + order.subject()) > 1) {
+                    violated(Invariant.KEYS_APPLY_ONCE, order + " is applied again");
+                }
+            }
+            case TIMER ->
+                checkTimer(order, Objects.requireNonNull(effects).now().toEpochMilli());
+            case MESSAGE, RELAY -> checkSequence(order, "received ");
+            case REFUND -> checkSequence(order, "refunded ");
+            case FLOOD, EVENT -> {}
+        }
+        if (effects != null && effects.areActive()) {
+            cause(order, effects);
+        }
+        return (long) next("commands");
+    }
+
+    private void checkSequence(Order order, String counter) {
+        int expected = next(counter + order.subject());
+        if (order.sequence() != expected) {
+            violated(Invariant.MESSAGES_APPLY_ONCE, order + " is applied, and number " + expected + " is next");
+        }
+    }
+
+    private void checkTimer(Order order, long nowMillis) {
+        long due = count("due " + order.subject());
+        if (due == 0 || count("timer " + order.subject()) != order.sequence()) {
+            violated(Invariant.TIMERS_FIRE_ONCE, order + " was cancelled or replaced, or has fired before");
+        } else if (nowMillis < due) {
+            violated(Invariant.TIMERS_FIRE_ONCE, order + " fires " + (due - nowMillis) + " ms early");
+        }
+        forgetTimer(order.subject());
+        for (int name = 0; name < TIMER_NAMES; name++) {
+            long other = count("due " + name);
+            if (other != 0 && (other < due || (other == due && count("timer " + name) < order.sequence()))) {
+                violated(Invariant.TIMERS_FIRE_ONCE, order + " fires before timer " + name);
+            }
+        }
+    }
+
+    private void forgetTimer(int name) {
+        counts.remove("due " + name);
+        counts.remove("timer " + name);
+    }
+
+    private void cause(Order order, Effects<Order> effects) {
+        SplittableRandom random = new SplittableRandom(order.seed());
+        int hops = order.hops() - 1;
+        int following = (group + 1) % rules.layout.active();
+        if (order.kind() == Order.Kind.EVENT) {
+            emit(effects);
+        } else if (order.kind() == Order.Kind.FLOOD || order.kind() == Order.Kind.RELAY) {
+            for (int left = hops < 0 ? 0 : order.kind() == Order.Kind.FLOOD ? FLOOD_MESSAGES : 1; left > 0; left--) {
+                effects.send(
+                        rules.layout.recipient(following),
+                        new Order(Order.Kind.RELAY, group, next("sent " + following), hops, 0));
+            }
+        } else {
+            for (int left = hops < 0 ? 0 : random.nextInt(4); left > 0; left--) {
+                causeAny(effects, hops, random);
+            }
+        }
+    }
+
+    private void causeAny(Effects<Order> effects, int hops, SplittableRandom random) {
+        int name = random.nextInt(TIMER_NAMES);
+        int other = random.nextInt(rules.layout.groups());
+        switch (random.nextInt(rules.layout.shards() == 0 ? 5 : 9)) {
+            case 0, 1 -> emit(effects);
+            case 2, 3 -> {
+                Instant time =
+                        effects.now().plusMillis(random.nextInt(4) == 0 ? 0 : random.nextInt(-50, MAX_DELAY_MILLIS));
+                int sequence = next("timers");
+                counts.put("due " + name, time.toEpochMilli());
+                counts.put("timer " + name, (long) sequence);
+                effects.schedule("t" + name, time, new Order(Order.Kind.TIMER, name, sequence, hops, random.nextInt()));
+            }
+            case 4 -> {
+                forgetTimer(name);
+                effects.cancel("t" + name);
+            }
+            case 5 ->
+                effects.send(
+                        rules.layout.recipient(other),
+                        new Order(Order.Kind.UNWANTED, other, next("unwanted " + other), 0, random.nextInt()));
+            default -> {
+                // The backlog becomes part of the state, which all members must agree on.
+                counts.merge("backlogs", effects.backlog(rules.layout.recipient(other)), Long::sum);
+                effects.send(
+                        rules.layout.recipient(other),
+                        new Order(Order.Kind.MESSAGE, group, next("sent " + other), hops, random.nextInt()));
+            }
+        }
+    }
+
+    private void emit(Effects<Order> effects) {
+        counts.put("last event", effects.entry().index());
+        var unused = next("events");
+        effects.emit(TOPIC, lastEvent());
+    }
+
+    private void violated(Invariant invariant, String text) {
+        rules.violations.report(invariant, "group " + group + ": " + text);
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        Map<String, Long> pinned = new TreeMap<>(counts);
+        return target -> {
+            DataOutputStream out = new DataOutputStream(target);
+            out.writeInt(pinned.size());
+            for (Map.Entry<String, Long> count : pinned.entrySet()) {
+                out.writeUTF(count.getKey());
+                out.writeLong(count.getValue());
+            }
+        };
+    }
+
+    @Override
+    public void restore(InputStream source) throws IOException {
+        DataInputStream in = new DataInputStream(source);
+        counts.clear();
+        for (int left = in.readInt(); left > 0; left--) {
+            counts.put(in.readUTF(), in.readLong());
+        }
+    }
+
+    private static class Active extends Tally implements ActiveStateMachine<Order, Long> {
+        private final Layout layout;
+
+        Active(Rules rules, int group) {
+            super(rules, group);
+            layout = rules.layout;
+        }
+
+        @Override
+        public Long apply(Order order, Effects<Order> effects) {
+            return count(order, effects);
+        }
+
+        @Override
+        public Optional<Order> onReturned(Returned message) {
+            return layout.commandOf(message)
+                    .map(order -> new Order(Order.Kind.REFUND, order.subject(), order.sequence(), 1, order.seed()));
+        }
+    }
+
+    /** The host applies commands to a machine around this one, which has the files. */
+    private static final class OnDisk extends Active implements DiskStateMachine<Order, Long> {
+        OnDisk(Rules rules, int group) {
+            super(rules, group);
+        }
+
+        @Override
+        public void open(Path directory) {
+            throw Check.unreachable("the machine around this one is opened");
+        }
+
+        @Override
+        public void checkpoint(Path target) {
+            throw Check.unreachable("the machine around this one takes checkpoints");
+        }
+
+        @Override
+        public void close() {
+            throw Check.unreachable("the machine around this one is closed");
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Proposer;
+import dev.coracle.Raft;
+import dev.coracle.SessionId;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.Once;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.check.CallTracker;
+import dev.coracle.testkit.internal.effects.Order;
+import dev.coracle.testkit.internal.effects.Tally;
+import dev.coracle.testkit.internal.world.Processes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The clients and operators of an {@link EffectsRun}. They check that each key has one outcome. */
+final class EffectsLoad {
+    /** An order with a key, which clients repeat. */
+    private static final class Keyed {
+        final int group;
+        final Order order;
+
+        @Nullable
+        Object outcome;
+
+        Keyed(int group, Order order) {
+            this.group = group;
+            this.order = order;
+        }
+    }
+
+    private final EffectsShape shape;
+    private final Processes processes;
+    private final CallTracker calls;
+    private final Tally.Rules rules;
+    private final List<Keyed> keyed = new ArrayList<>();
+    private int keys;
+    private int operations;
+    private int done;
+
+    EffectsLoad(EffectsShape shape, Tally.Rules rules) {
+        this.shape = shape;
+        this.rules = rules;
+        processes = shape.cluster().processes();
+        calls = shape.cluster().calls();
+    }
+
+    int operations() {
+        return operations;
+    }
+
+    int done() {
+        return done;
+    }
+
+    /** A restored cluster may lack any key. */
+    void forgetKeys() {
+        keyed.clear();
+    }
+
+    /** Begins one random operation. */
+    void act(SplittableRandom random) {
+        int group = random.nextInt(rules.layout().groups());
+        int host = random.nextInt(processes.hosts());
+        int choice = random.nextInt(40);
+        if (choice < 22) {
+            var unused = propose(host, group, anyOrder(0, random));
+        } else if (choice < 29 || keyed.isEmpty()) {
+            Keyed fresh = new Keyed(group, anyOrder(++keys, random));
+            keyed.add(fresh);
+            propose(host, fresh, random);
+        } else if (choice < 37) {
+            propose(host, keyed.get(random.nextInt(Math.max(0, keyed.size() - 8), keyed.size())), random);
+        } else if (choice < 39) {
+            operate(host, group, random);
+        } else {
+            shape.backUp(host);
+        }
+    }
+
+    private static Order anyOrder(int key, SplittableRandom random) {
+        return new Order(random.nextInt(8) == 0 ? Order.Kind.DOOMED : Order.Kind.WORK, key, 0, 3, random.nextInt());
+    }
+
+    /** Proposes through a host's replica, or through the client if that does not run. */
+    CompletableFuture<Long> propose(int host, int group, Order order) {
+        Raft<Order, Long, ?> member = shape.groups().get(group).member(host);
+        return counted(
+                member == null
+                        ? calls.make(
+                                shape.clientProcess(),
+                                "RaftClient.propose/1",
+                                Timing.REQUEST_TIMEOUT,
+                                () -> shape.client(group).propose(order))
+                        : calls.make(
+                                processes.process(host),
+                                "Raft.propose/1",
+                                Timing.REQUEST_TIMEOUT,
+                                () -> member.propose(order)));
+    }
+
+    private CompletableFuture<Long> counted(CompletableFuture<Long> call) {
+        operations++;
+        calls.onEnd(call, result -> done++, failure -> {});
+        return call;
+    }
+
+    private void propose(int host, Keyed request, SplittableRandom random) {
+        Raft<Order, Long, ?> member = random.nextInt(3) == 0
+                ? null
+                : shape.groups().get(request.group).member(host);
+        boolean inSession = random.nextInt(4) == 0;
+        Once key = Once.key("key " + request.order.subject());
+        // The key takes the place of the session, which therefore need not exist.
+        SessionId session = new SessionId(1, 1);
+        Supplier<Proposer<Order, Long>> proposer = () -> {
+            if (member != null) {
+                return inSession ? member.session(session, 1) : member;
+            }
+            return inSession ? shape.client(request.group).session(session, 1) : shape.client(request.group);
+        };
+        CompletableFuture<Long> call = calls.make(
+                member == null ? shape.clientProcess() : processes.process(host),
+                (inSession ? "ClientSession" : member == null ? "RaftClient" : "Raft") + ".propose/3",
+                Timing.REQUEST_TIMEOUT,
+                () -> proposer.get().propose(request.order, key, Timing.REQUEST_TIMEOUT));
+        calls.onEnd(counted(call), result -> onOutcome(request, result), failure -> {
+            if (failure.getCause() instanceof CommandRefusedException refusal) {
+                onOutcome(request, refusal.getMessage());
+            }
+        });
+    }
+
+    private void onOutcome(Keyed request, Object outcome) {
+        if (rules.keepsKeys()
+                && keyed.contains(request)
+                && request.outcome != null
+                && !request.outcome.equals(outcome)) {
+            processes.violated(
+                    Invariant.KEYS_APPLY_ONCE,
+                    request.order + " has given " + request.outcome + ", and now " + outcome);
+        }
+        request.outcome = outcome;
+    }
+
+    /** Makes a request that changes nothing in a cluster without a gap, and that was not restored. */
+    private void operate(int host, int group, SplittableRandom random) {
+        Raft<Order, Long, ?> member =
+                random.nextBoolean() ? null : shape.groups().get(group).member(host);
+        int choice = random.nextInt(3);
+        String other = rules.layout().nameOf(random.nextInt(rules.layout().groups()));
+        CompletableFuture<?> call = calls.make(
+                member == null ? shape.clientProcess() : processes.process(host),
+                "EffectsControl",
+                Timing.REQUEST_TIMEOUT,
+                () -> {
+                    if (member != null) {
+                        calls.note("Raft.effects/0");
+                        calls.note("Raft.effectsStatus/0");
+                        var unused = member.effectsStatus();
+                    }
+                    EffectsControl control = member == null ? shape.control(group) : member.effects();
+                    return switch (choice) {
+                        case 0 -> control.status();
+                        case 1 -> control.dropEvents("unused", new EffectId(Long.MAX_VALUE, 0, 0));
+                        default -> control.acceptGap(other);
+                    };
+                });
+        if (choice == 2) {
+            var unused = call.thenRun(() -> processes.violated(
+                    Invariant.MESSAGES_APPLY_ONCE, "group " + group + " has a gap in its messages to " + other));
+        }
+    }
+}

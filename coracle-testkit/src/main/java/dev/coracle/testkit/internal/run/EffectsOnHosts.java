@@ -1,0 +1,176 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftHost;
+import dev.coracle.StoppedHost;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.effects.Layout;
+import dev.coracle.testkit.internal.effects.Order;
+import dev.coracle.testkit.internal.effects.Tally;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Tally tallies} of a {@link Layout} on hosts. */
+final class EffectsOnHosts implements EffectsShape {
+    private final HostCluster cluster;
+    private final Processes processes;
+    private final Choices choices;
+    private final Layout layout;
+    private final List<HostedGroup<Order, Long>> groups = new ArrayList<>();
+    private final SimProcess outside;
+    private @Nullable HostClient client;
+
+    /** The last backup that has succeeded. */
+    private byte @Nullable [] backup;
+
+    private boolean backingUp;
+
+    EffectsOnHosts(Processes processes, Choices choices, SplittableRandom random) {
+        this.processes = processes;
+        this.choices = choices;
+        layout = choices.rules().layout();
+        cluster = new HostCluster(
+                processes,
+                (host, builder) -> builder.heartbeatTicks(3)
+                        .segmentBytes(16_384)
+                        .applicationVersion(choices.since())
+                        .publisher(Tally.TOPIC, choices.receiver().publisherOf(host)));
+        for (int number = 0; number < layout.groups(); number++) {
+            HostedGroup<Order, Long> group = cluster.newGroup(layout.nameOf(number), Order.CODEC, Codec.int64());
+            if (choices.onDisk() && number < layout.shards()) {
+                group.setDiskMachines(new DiskMachines(processes, random.split(), group::directory));
+            }
+            groups.add(group);
+        }
+        cluster.declare(Layout.SHARDS, layout.shards(), host -> type(0));
+        cluster.declare(Layout.PLAIN, 0, host -> type(layout.shards()));
+        outside = processes.bootClient();
+    }
+
+    private GroupType<Order, Long, Tally> type(int group) {
+        boolean plain = group == layout.shards();
+        List<String> names = groups.stream().map(HostedGroup::name).toList();
+        GroupType<Order, Long, Tally> type = GroupType.<Order, Long, Tally>of(
+                        plain ? Layout.PLAIN : Layout.SHARDS,
+                        name -> Tally.of(choices.rules(), names.indexOf(name), choices.onDisk()),
+                        Order.CODEC,
+                        Codec.int64())
+                .commandCheck(Order::check)
+                .snapshotEntries(choices.snapshotEntries())
+                .catchUpEntries(choices.catchUpEntries())
+                .effectsSince(plain ? 0 : choices.since())
+                .keepKeys(choices.keepKeys());
+        return choices.maxEffectBytes() == 0 ? type : type.maxEffectBytes(choices.maxEffectBytes());
+    }
+
+    @Override
+    public Deployment<?, ?> cluster() {
+        return cluster;
+    }
+
+    @Override
+    public List<HostedGroup<Order, Long>> groups() {
+        return groups;
+    }
+
+    @Override
+    public SimProcess clientProcess() {
+        return outside;
+    }
+
+    private HostClient hosts() {
+        if (client == null) {
+            client = HostClient.builder()
+                    .addresses(processes.addresses())
+                    .requestTimeout(Timing.REQUEST_TIMEOUT)
+                    .open(outside.world());
+        }
+        return client;
+    }
+
+    @Override
+    public RaftClient<Order, Long> client(int group) {
+        return hosts().client(layout.nameOf(group), type(group));
+    }
+
+    @Override
+    public EffectsControl control(int group) {
+        cluster.calls().note("HostClient.effects/1");
+        return hosts().effects(layout.nameOf(group));
+    }
+
+    @Override
+    public void discardClients() {
+        if (client != null) {
+            outside.after(0, client::close);
+        }
+        client = null;
+    }
+
+    /** Hosts of even numbers write it themselves. */
+    @Override
+    public void backUp(int host) {
+        RaftHost own = host % 2 == 0 ? cluster.host(host) : null;
+        if (backingUp) {
+            return;
+        }
+        backingUp = true;
+        SimProcess process = own == null ? outside : processes.process(host);
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        process.atEnd(() -> backingUp = false);
+        var unused = cluster.calls()
+                .block(
+                        process,
+                        own == null ? "HostClient.backup/1" : "RaftHost.backup/1",
+                        WorkloadRun.MAX_RUN_TIME,
+                        () -> {
+                            if (own == null) {
+                                hosts().backup(out);
+                            } else {
+                                own.backup(out);
+                            }
+                            return out.toByteArray();
+                        })
+                .whenComplete((bytes, failure) -> {
+                    backingUp = false;
+                    backup = failure == null ? bytes : backup;
+                    processes.note("a backup ends: " + (failure == null ? bytes.length + " bytes" : failure));
+                });
+    }
+
+    @Override
+    public boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random) {
+        // A backup under load shows more than one of a calm moment during the faults.
+        backup = random.nextInt(4) == 0 ? backup : null;
+        for (int tries = 0; backup == null || backingUp; tries++) {
+            RunSteps.require(Invariant.BACKUP_COMPLETE, tries < 200, "healthy hosts write no backup: " + cluster);
+            if (backup == null) {
+                processes.after(
+                        Duration.ofNanos(Timing.ELECTION_NANOS / 4), () -> backUp(random.nextInt(processes.hosts())));
+            }
+            meanwhile.run();
+        }
+        boolean publishing = random.nextInt(3) == 0;
+        StoppedHost.Source source = StoppedHost.Source.host(new ByteArrayInputStream(backup));
+        new HostScenarios(cluster, operator, name -> type(0), random)
+                .replaceByOlderState(publishing ? source.publishing() : source);
+        return publishing;
+    }
+}

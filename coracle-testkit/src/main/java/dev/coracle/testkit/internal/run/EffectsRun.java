@@ -1,0 +1,311 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
+import dev.coracle.Raft;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.internal.application.Releases;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.effects.Layout;
+import dev.coracle.testkit.internal.effects.Order;
+import dev.coracle.testkit.internal.effects.Receiver;
+import dev.coracle.testkit.internal.effects.Tally;
+import dev.coracle.testkit.internal.nemesis.ExtraClients;
+import dev.coracle.testkit.internal.nemesis.MemberFaults;
+import dev.coracle.testkit.internal.nemesis.Nemesis;
+import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.nemesis.Target;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
+
+/** Runs one seed of events, timers, messages and keys: on single members or on hosts, on the heap or on disk. */
+public final class EffectsRun implements SeedRun {
+    private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
+    private static final long MEAN_PAUSE_NANOS = 25_000_000;
+    private static final long MAX_SKEW_MILLIS = 2_000;
+
+    /** About twenty effects. */
+    private static final long TIGHT_BYTES = 3_000;
+
+    /** These need the application of a {@link WorkloadRun}. */
+    private static final Set<Fault> APPLICATION_FAULTS =
+            EnumSet.of(Fault.APPLICATION_THROWS, Fault.THROWING_COMMAND, Fault.MIXED_VERSIONS);
+
+    private final long seed;
+    private final Plan plan;
+    private final SplittableRandom random;
+    private final Processes processes;
+    private final Layout layout;
+    private final Receiver receiver;
+    private final EffectsShape shape;
+    private final EffectsLoad load;
+    private final RunSteps steps;
+    private final Operator operator;
+    private final Nemesis nemesis;
+    private final boolean isTight;
+    private final boolean skewsCalendars;
+    private Set<String> callsDuringFaults = Set.of();
+    private int operations;
+
+    public EffectsRun(long seed, Options options) {
+        this.seed = seed;
+        plan = options.plan();
+        random = new SplittableRandom(seed);
+        processes = new Processes(random.nextLong());
+        if (options.diary() != null) {
+            processes.setDiary(options.diary());
+        }
+        layout = new Layout(seed % 2 == 0 ? 0 : 2 + random.nextInt(2));
+        receiver = new Receiver(processes, random.split());
+        isTight = random.nextInt(3) == 0;
+        Tally.Rules rules = new Tally.Rules(layout, !isTight && random.nextInt(4) > 0, processes::violated);
+        EffectsShape.Choices choices = new EffectsShape.Choices(
+                rules,
+                receiver,
+                random.nextInt(4) == 0,
+                10 + random.nextInt(80),
+                random.nextInt(15),
+                random.nextInt(4) == 0 ? 1 : 0,
+                isTight ? TIGHT_BYTES : 0,
+                rules.keepsKeys() ? Duration.ofDays(1) : Duration.ofMillis(300));
+        shape = layout.shards() == 0
+                ? new EffectsOnMembers(processes, choices, random.split())
+                : new EffectsOnHosts(processes, choices, random.split());
+        load = new EffectsLoad(shape, rules);
+        Deployment<?, ?> cluster = shape.cluster();
+        steps = new RunSteps(cluster, options.hosts() > 0 ? options.hosts() : random.nextInt(8) == 0 ? 5 : 3, random);
+        operator = steps.operator();
+        Set<Fault> faults = EnumSet.noneOf(Fault.class);
+        faults.addAll(options.faults());
+        faults.removeAll(APPLICATION_FAULTS);
+        skewsCalendars = faults.contains(Fault.CLOCK) && random.nextBoolean();
+        RemoteClient<ClusterClient> console = steps.openConsole();
+        nemesis = new Nemesis(
+                cluster,
+                random.split(),
+                operator,
+                faults,
+                plan,
+                IntStream.range(0, layout.groups()).mapToObj(this::target).toList(),
+                new MemberFaults(cluster, operator, console),
+                new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
+                    shape.discardClients();
+                    console.discardIfUnanswered();
+                }),
+                new Releases(processes::violated),
+                true);
+    }
+
+    private Target target(int group) {
+        ExtraClients crowd = new ExtraClients() {
+            @Override
+            public void ask(int host, int times, SplittableRandom draws) {
+                for (int i = 0; i < times; i++) {
+                    var unused = load.propose(host, group, new Order(Order.Kind.WORK, 0, 0, 1, draws.nextInt()));
+                }
+            }
+
+            @Override
+            public void readAll(int host) {}
+        };
+        return new Target(shape.groups().get(group), crowd, (host, served) -> write(host, group, served));
+    }
+
+    /** A group that refuses a command because other groups or its publisher are away has served it. */
+    private void write(int host, int group, LongConsumer served) {
+        RaftGroup<Order, Long> target = shape.groups().get(group);
+        RaftNode leader = target.leader() < 0 ? null : target.node(target.leader());
+        long committed = leader == null ? 0 : leader.view().commit();
+        if (target.member(host) != null) {
+            target.calls()
+                    .onEnd(load.propose(host, group, Order.NOTHING), result -> served.accept(committed), failure -> {
+                        if (isFull(failure)) {
+                            served.accept(committed);
+                        }
+                    });
+        }
+    }
+
+    private static boolean isFull(Throwable failure) {
+        return String.valueOf(failure.getMessage()).contains("the group is full");
+    }
+
+    @Override
+    public SeedReport run() {
+        RunSteps.require(
+                Invariant.RECOVERY,
+                processes.runUntil(
+                        () -> shape.groups().stream().allMatch(group -> group.leader() >= 0), Timing.RECOVERY_LIMIT),
+                "a group has no first leader");
+        receiver.setFaulty(true);
+        nemesis.begin();
+        runLoad(FAULTY_TIME);
+        callsDuringFaults = shape.cluster().calls().made();
+        nemesis.endFaults();
+        receiver.setFaulty(false);
+        settle();
+        if (isTight) {
+            fillAndEmpty();
+        }
+        if (random.nextBoolean()) {
+            restore();
+        }
+        return steps.report(seed, nemesis.done(), load.operations(), load.done());
+    }
+
+    private void runLoad(Duration time) {
+        Duration end = processes.time().plus(time);
+        while (processes.time().compareTo(end) < 0 || nemesis.isInTrial()) {
+            processes.run(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)));
+            SplittableRandom draws = random.split();
+            if (plan.hasOperation(operations++)) {
+                load.act(draws);
+                if (skewsCalendars && draws.nextInt(30) == 0) {
+                    processes
+                            .host(draws.nextInt(processes.hosts()))
+                            .setCalendar(draws.nextLong(-MAX_SKEW_MILLIS, MAX_SKEW_MILLIS));
+                }
+            }
+        }
+    }
+
+    /** Waits until all that was caused has happened, and then compares the members. */
+    private void settle() {
+        long untilNanos = processes.time().plus(Timing.RECOVERY_LIMIT).toNanos();
+        steps.recover(untilNanos);
+        shape.discardClients();
+        steps.awaitCalls(untilNanos + WorkloadRun.MAX_RUN_TIME.toNanos());
+        // A leader that sleeps does not notice at once that its calendar was set forward.
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT).plusMinutes(1);
+        for (List<String> pending = pending(); !pending.isEmpty(); pending = pending()) {
+            RunSteps.require(
+                    Invariant.EFFECTS_COMPLETE,
+                    processes.time().compareTo(end) < 0,
+                    pending + " in " + shape.cluster());
+            processes.run(RunSteps.STEP);
+            steps.recover(end.plus(Timing.RECOVERY_LIMIT).toNanos());
+        }
+        steps.compareStates();
+    }
+
+    private List<String> pending() {
+        List<Tally> tallies = new ArrayList<>();
+        List<String> pending = new ArrayList<>();
+        for (RaftGroup<Order, Long> group : shape.groups()) {
+            Raft<Order, Long, ?> leader = group.leader() < 0 ? null : group.member(group.leader());
+            var machine = leader == null ? null : group.machine(group.leader());
+            if (leader == null || machine == null) {
+                return List.of("a leader of " + group.name());
+            }
+            tallies.add((Tally) machine.machine());
+            EffectsStatus status = leader.effectsStatus();
+            if (!status.backlogs().isEmpty()
+                    || status.timers() > 0
+                    || (!status.active() && tallies.size() <= layout.active())) {
+                pending.add(group.name() + ": " + status);
+            }
+        }
+        for (int group = 0; group < tallies.size(); group++) {
+            pending.addAll(tallies.get(group).pending(tallies));
+            if (!receiver.hasGot(layout.nameOf(group), tallies.get(group).lastEvent())) {
+                pending.add("the last event of group " + group);
+            }
+        }
+        return pending;
+    }
+
+    /** A group whose publisher is down must refuse commands in time. And a ring of full groups must empty itself. */
+    private void fillAndEmpty() {
+        receiver.setDown(true);
+        int accepted = 0;
+        for (int tries = 0; ; tries++) {
+            RunSteps.require(
+                    Invariant.EFFECTS_BOUNDED,
+                    accepted < TIGHT_BYTES / 50 && tries < 500,
+                    "a group has taken " + accepted + " events, and is not full");
+            CompletableFuture<Long> call = load.propose(
+                    Math.max(0, shape.groups().get(0).leader()), 0, new Order(Order.Kind.EVENT, 0, 0, 0, 0));
+            if (!processes.runUntilDone(call, Timing.REQUEST_TIMEOUT.multipliedBy(2))
+                    || call.isCompletedExceptionally()) {
+                if (call.handle((result, failure) -> failure != null && isFull(failure))
+                        .getNow(false)) {
+                    break;
+                }
+                steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+            } else {
+                accepted++;
+            }
+        }
+        receiver.setDown(false);
+        settle();
+        for (int group = 0; group < layout.shards(); group++) {
+            var unused = load.propose(
+                    Math.max(0, shape.groups().get(group).leader()), group, new Order(Order.Kind.FLOOD, 0, 0, 3, 0));
+        }
+        settle();
+    }
+
+    private void restore() {
+        boolean released = shape.restoreOlderState(operator, () -> runLoad(Duration.ofMillis(250)), random.split());
+        shape.discardClients();
+        load.forgetKeys();
+        receiver.onRestore();
+        receiver.setHeld(!released);
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        runLoad(Duration.ofMillis(400));
+        receiver.setHeld(false);
+        for (int group = 0; group < layout.active() && !released; group++) {
+            int number = group;
+            CompletableFuture<?> release = shape.cluster()
+                    .calls()
+                    .make(
+                            shape.clientProcess(),
+                            "EffectsControl",
+                            Timing.REQUEST_TIMEOUT,
+                            () -> shape.control(number).releasePublishers());
+            RunSteps.require(
+                    Invariant.EFFECTS_COMPLETE,
+                    processes.runUntilDone(release, Timing.RECOVERY_LIMIT) && !release.isCompletedExceptionally(),
+                    "the publishers cannot be released: " + release);
+        }
+        settle();
+    }
+
+    @Override
+    public BitSet injectedNumbers() {
+        return nemesis.injectedNumbers();
+    }
+
+    @Override
+    public int operations() {
+        return operations;
+    }
+
+    @Override
+    public Set<String> callsDuringFaults() {
+        return callsDuringFaults;
+    }
+
+    @Override
+    public void close() {
+        shape.cluster().close();
+    }
+}

@@ -1,0 +1,83 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.Mutant;
+import java.util.List;
+
+/** The bugs that are planted in events, timers, messages and keys. The rule of each is the invariant that must find it. */
+final class EffectBugs {
+    static final List<Mutant> ALL = List.of(
+            new Mutant(
+                    "a failed batch counts as published",
+                    "EVENTS_ARRIVE_IN_ORDER",
+                    "internal/delivery/Publishers.java",
+                    "reply.failed(failed(Calls.cause(failure)));",
+                    "reply.done(new Receipt(batch.last(), 0));"),
+            new Mutant(
+                    "the id of an effect has no term",
+                    "EVENTS_ARRIVE_IN_ORDER",
+                    "internal/effect/Recorder.java",
+                    "new EffectId(term, entry.index()",
+                    "new EffectId(1, entry.index()"),
+            new Mutant(
+                    "a refused command keeps its effects",
+                    "EVENTS_ARRIVE_IN_ORDER",
+                    "internal/effect/EffectRules.java",
+                    "return result;\n        } finally {",
+                    "return result;\n        } catch (CommandRefusedException e) { recorder.commit(); throw e; } finally {"),
+            new Mutant(
+                    "a restored cluster publishes at once",
+                    "RESTORED_EVENTS_WAIT",
+                    "internal/delivery/Publishers.java",
+                    "batch.origin().publishingCluster() != clusterId",
+                    "clusterId == 0"),
+            new Mutant(
+                    "an entry fires a timer that is not due",
+                    "TIMERS_FIRE_ONCE",
+                    "internal/effect/EffectRules.java",
+                    "state.timers.takeDue(millisOf(entry))",
+                    "state.timers.takeDue(Long.MAX_VALUE)"),
+            new Mutant(
+                    "a cancelled timer stays",
+                    "TIMERS_FIRE_ONCE",
+                    "internal/effect/Recorder.java",
+                    "state.timers.remove(timer)",
+                    "state.timers.get(timer)"),
+            new Mutant(
+                    "a message need not follow the last one",
+                    "MESSAGES_APPLY_ONCE",
+                    "internal/effect/EffectRules.java",
+                    "if (isNext) {\n            Message message",
+                    "if (true) {\n            Message message"),
+            new Mutant(
+                    "a message does not carry its mark",
+                    "MESSAGES_APPLY_ONCE",
+                    "internal/effect/EffectRules.java",
+                    "state.marks.raise(receive.mark(), entry.index());",
+                    ""),
+            new Mutant(
+                    "a backup leaves out the entries before the mark",
+                    "MESSAGES_APPLY_ONCE",
+                    "internal/backup/CutSender.java",
+                    "part.last = last.getAsLong();",
+                    ""),
+            new Mutant(
+                    "a snapshot forgets the keys",
+                    "KEYS_APPLY_ONCE",
+                    "internal/effect/EffectState.java",
+                    "keys = read.keys;",
+                    ""),
+            new Mutant(
+                    "a full group takes commands",
+                    "EFFECTS_BOUNDED",
+                    "internal/delivery/Admission.java",
+                    "if (full == null) {",
+                    "if (true) {"),
+            new Mutant(
+                    "a full group takes no messages",
+                    "EFFECTS_COMPLETE",
+                    "internal/delivery/MessageIntake.java",
+                    "limits.fill() > delivery.fill()",
+                    "true"));
+
+    private EffectBugs() {}
+}
