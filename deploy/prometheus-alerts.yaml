@@ -130,3 +130,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replicas of type {{ $labels.type }} have warnings on {{ $labels.instance }}. Run `coracle cluster groups`."
+      - alert: CoracleEffectsWait
+        expr: >-
+          max by (job) (coracle_effects_events_age_seconds) > 60 or max by (job) (coracle_effects_messages_age_seconds) > 60
+          or max by (job) (coracle_effects_timers_overdue_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Events, messages or timers of {{ $labels.job }} have waited for over a minute. Run `coracle cluster effects`."
+      - alert: CoracleEffectsNearlyFull
+        expr: max by (job) (coracle_effects_fill_ratio) > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The effects or keys of {{ $labels.job }} are near maxEffectBytes, where commands are refused. Run `coracle cluster effects`."

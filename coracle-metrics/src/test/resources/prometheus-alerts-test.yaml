@@ -177,3 +177,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoracleReplicasBehind",instance="a"}', value: 1}
           - {labels: '{alertname="CoracleReplicasWarn",instance="b"}', value: 1}
+
+  - name: a publisher is down, and its events fill the group
+    interval: 1m
+    input_series:
+      - {series: 'coracle_effects_events_age_seconds{job="c",instance="a",topic="t"}', values: 0+60x20}
+      - {series: 'coracle_effects_fill_ratio{job="c",instance="a"}', values: 0+0.1x20}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleEffectsWait"}', value: 1}
+      - eval_time: 12m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleEffectsWait"}', value: 1}
+          - {labels: '{alertname="CoracleEffectsNearlyFull"}', value: 1}

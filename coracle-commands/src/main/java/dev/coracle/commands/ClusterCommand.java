@@ -58,7 +58,8 @@ import picocli.CommandLine.Spec;
             ClusterOperations.Demote.class,
             ClusterOperations.Transfer.class,
             ClusterOperations.Snapshot.class,
-            VerifyCommand.class
+            VerifyCommand.class,
+            EffectsCommand.class
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {
@@ -243,8 +244,14 @@ public final class ClusterCommand implements Runnable {
         }
     }
 
-    /** The option that {@code restore} and {@code recover} share. */
-    static final class Revisions {
+    /** The options that {@code restore} and {@code recover} share. */
+    static final class Continuation {
+        @Option(
+                names = "--publish",
+                description =
+                        "Lets the new cluster publish its events at once. Otherwise they wait for `cluster effects --release`.")
+        private boolean publish;
+
         @Option(
                 names = "--small-revisions",
                 description =
@@ -252,7 +259,7 @@ public final class ClusterCommand implements Runnable {
                                 + " restore or recovery without this option.")
         private boolean small;
 
-        StoreRevisions chosen() {
+        StoreRevisions revisions() {
             return small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
         }
     }
@@ -278,13 +285,19 @@ public final class ClusterCommand implements Runnable {
                             required = true,
                             description = "The member's data directory, missing or empty.")
                     Path directory,
-            @Mixin Revisions revisions) {
+            @Mixin Continuation options) {
         return Work.run(spec, () -> {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 if (isOfHosts(in)) {
-                    StoppedHost.restore(directory, revisions.chosen(), StoppedHost.Source.host(in));
+                    StoppedHost.Source backup = StoppedHost.Source.host(in);
+                    StoppedHost.restore(directory, options.revisions(), options.publish ? backup.publishing() : backup);
                 } else {
-                    StoppedMember.restore(in, directory, revisions.chosen());
+                    StoppedMember.restore(in, directory, options.revisions());
+                    if (options.publish) {
+                        try (StoppedMember restored = StoppedMember.open(directory)) {
+                            restored.releasePublishers();
+                        }
+                    }
                 }
             } catch (NoSuchFileException e) {
                 throw new CommandFailedException("there is no file " + file);
@@ -324,15 +337,14 @@ public final class ClusterCommand implements Runnable {
     int recover(
             @Parameters(paramLabel = "DIR", description = "The member's data directory.") Path directory,
             @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
-            @Mixin Revisions revisions) {
+            @Mixin Continuation options) {
         return Work.run(spec, () -> {
-            beginWith(directory, yes, revisions.chosen());
+            beginWith(directory, yes, options);
             return ExitCode.OK;
         });
     }
 
-    private void beginWith(Path directory, boolean yes, StoreRevisions revisions)
-            throws StartException, StorageException {
+    private void beginWith(Path directory, boolean yes, Continuation options) throws StartException, StorageException {
         PrintWriter out = spec.commandLine().getOut();
         try (StoppedMember survivor = StoppedMember.open(directory)) {
             String members =
@@ -351,7 +363,10 @@ public final class ClusterCommand implements Runnable {
                     what they have: set their directories aside, and let them join with empty ones.
                     """);
             Confirmation.require("This member leaves its cluster for good and begins another one.", directory, yes);
-            survivor.beginNewCluster(revisions);
+            survivor.beginNewCluster(options.revisions());
+            if (options.publish) {
+                survivor.releasePublishers();
+            }
             out.println("done: start the member as ever, then let others join it");
         }
     }

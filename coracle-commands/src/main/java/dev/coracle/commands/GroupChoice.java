@@ -27,6 +27,13 @@ final class GroupChoice {
             description = "On hosts: only this group, shard or set of shards.")
     private List<String> names = List.of();
 
+    /** Whether exactly one group is chosen. */
+    boolean isOneGroup(RunningCluster cluster) throws IOException {
+        try (HostClient hosts = cluster.openHosts()) {
+            return isGiven() && matching(existing(hosts), names).size() == 1;
+        }
+    }
+
     boolean isGiven() {
         return !names.isEmpty();
     }

@@ -66,6 +66,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     private final Codec<R> results;
     private final List<Raft<C, R, S>> members = new CopyOnWriteArrayList<>();
     private final TemporaryDirectory files = new TemporaryDirectory();
+    private final Calendar calendar = new Calendar();
     private Consumer<? super RaftBuilder<C, R, S>> settings = builder -> {};
 
     /** How many classes and tests that use the cluster have begun and not ended; it runs while there is one. */
@@ -166,6 +167,11 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         members.forEach(RaftClusterExtension::awaitAcknowledged);
     }
 
+    /** Sets the members' calendar forward, and returns when the timers that are then due have fired. Keys expire by it too. */
+    public void advanceTime(Duration duration) {
+        calendar.advance(duration, List.of(any()));
+    }
+
     /**
      * Asserts that the snapshot after each of these commands is complete, is not affected by later commands, and replaces
      * the state of the machine that restores it. Uses new machines, and leaves the cluster as it is. Of a {@link
@@ -203,7 +209,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         }
         mode.accept(builder);
         settings.accept(builder);
-        Raft<C, R, S> started = builder.start();
+        Raft<C, R, S> started = builder.start(calendar.newWorld());
         members.add(started);
         return started;
     }

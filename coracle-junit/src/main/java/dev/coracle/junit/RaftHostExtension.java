@@ -7,6 +7,7 @@ import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class RaftHostExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
     private final List<RaftHost> hosts = new CopyOnWriteArrayList<>();
+    private final Calendar calendar = new Calendar();
     private final Map<Long, Path> directories = new ConcurrentHashMap<>();
     private final TemporaryDirectory files = new TemporaryDirectory();
     private volatile Consumer<RaftHostBuilder> settings;
@@ -122,6 +124,16 @@ public final class RaftHostExtension
         replicas.forEach(RaftClusterExtension::awaitAcknowledged);
     }
 
+    /** Sets the hosts' calendar forward, and returns when the timers that are then due in any group have fired. */
+    public void advanceTime(Duration duration) {
+        RaftHost host = any();
+        calendar.advance(
+                duration,
+                host.groups().keySet().stream()
+                        .flatMap(group -> host.replica(group).stream())
+                        .toList());
+    }
+
     /** Stops a host and waits until it is down. It hands its leaderships over before. */
     public void stop(RaftHost host) {
         hosts.remove(host);
@@ -151,7 +163,7 @@ public final class RaftHostExtension
                 .tickInterval(RaftClusterExtension.TICK_INTERVAL)
                 .requestTimeout(RaftClusterExtension.REQUEST_TIMEOUT);
         mode.andThen(settings).accept(builder);
-        RaftHost started = builder.start();
+        RaftHost started = builder.start(calendar.newWorld());
         hosts.add(started);
         directories.put(started.id(), directory);
         return started;

@@ -54,7 +54,10 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         this.observer = observer;
         this.tags = Tags.of(tags);
         this.status = new LatestStatus(member);
-        this.groupMeters = registry -> bindGroup(raft, registry);
+        this.groupMeters = registry -> {
+            bindGroup(raft, registry);
+            EffectMeters.bind(raft, registry, this.tags, registrations);
+        };
     }
 
     /**
@@ -79,7 +82,10 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         this.tags = Tags.of(tags);
         this.status = new LatestStatus(member);
         TypeMeters types = new TypeMeters(host, this.tags);
-        this.groupMeters = registry -> types.bindTo(registry, registrations);
+        this.groupMeters = registry -> {
+            types.bindTo(registry, registrations);
+            EffectMeters.bind(host, registry, this.tags, registrations);
+        };
         observer.observeHost();
     }
 

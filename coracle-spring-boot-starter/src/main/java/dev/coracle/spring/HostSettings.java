@@ -100,6 +100,9 @@ final class HostSettings {
         Group group = Group.APPLICATION;
         GroupType<C, R, S> result =
                 with(withSnapshots(type, given), given.acceptCodecShape(), GroupType::acceptCodecShape);
+        result = with(result, given.effectsSince(), GroupType::effectsSince);
+        result = with(result, given.maxEffectBytes(), (before, size) -> before.maxEffectBytes(size.toBytes()));
+        result = with(result, given.keepKeys(), GroupType::keepKeys);
         result = with(result, given.applicationName(), (before, name) -> before.kind(RaftProperties.kind(name, group)));
         return with(
                 result,

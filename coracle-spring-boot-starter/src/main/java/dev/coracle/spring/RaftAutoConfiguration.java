@@ -53,6 +53,7 @@ public class RaftAutoConfiguration {
             ConfigurableListableBeanFactory beans,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
+            ObjectProvider<PublisherBean<?>> publishers,
             ListenerBeans listeners,
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
@@ -70,6 +71,7 @@ public class RaftAutoConfiguration {
                     codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));
             observer.ifUnique(builder::storageObserver);
             listeners.forMember().forEach(builder::listener);
+            publishers.orderedStream().forEach(bean -> addPublisher(builder, bean));
             customizers
                     .orderedStream()
                     .forEach(customizer -> ((RaftCustomizer<Object, Object, StateMachine<Object, Object>>) customizer)
@@ -78,5 +80,9 @@ public class RaftAutoConfiguration {
         } catch (IllegalArgumentException | StartException | StorageException e) {
             throw new MemberNotStartedException("the Raft member", e);
         }
+    }
+
+    private static <T> void addPublisher(RaftBuilder<?, ?, ?> builder, PublisherBean<T> bean) {
+        builder.publisher(bean.topic(), bean);
     }
 }

@@ -62,6 +62,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<StoreGroup> store,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
+            ObjectProvider<PublisherBean<?>> publishers,
             ObjectProvider<HostObserver> metrics,
             ObjectProvider<RaftHostCustomizer> customizers) {
         try {
@@ -75,6 +76,7 @@ public class RaftHostAutoConfiguration {
             Tls.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::storageObserver);
             metrics.ifUnique(bean -> bean.observe(builder));
+            publishers.orderedStream().forEach(bean -> addPublisher(builder, bean));
             machine.ifAvailable(group -> builder.group(
                     MachineGroup.NAME, group.type(listeners.getObject().forMember())));
             store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));
@@ -85,6 +87,10 @@ public class RaftHostAutoConfiguration {
         } catch (IllegalArgumentException | StartException | StorageException | IOException e) {
             throw new MemberNotStartedException("the Raft host", e);
         }
+    }
+
+    private static <T> void addPublisher(RaftHostBuilder builder, PublisherBean<T> bean) {
+        builder.publisher(bean.topic(), bean);
     }
 
     /** A host needs files. These are lost when it stops, like the state of a member in memory. */

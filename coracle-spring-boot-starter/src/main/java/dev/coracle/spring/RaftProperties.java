@@ -59,6 +59,10 @@ import org.springframework.util.unit.DataSize;
  *     has no web server.
  * @param olderMembers Whether members of a version before client sessions may take part, during an upgrade.
  * @param applicationVersion Version of the application, raised with each release that adds or changes commands. Default 0.
+ * @param effectsSince The application version in which the state machine became an ActiveStateMachine. Default 0: it always was.
+ * @param maxEffectBytes How much heap the pending events and messages may take, and the timers, and the keys. Default: a share of
+ *     the heap.
+ * @param keepKeys How long the key of a command is kept. Default 10m.
  * @param acceptCodecShape Lets the member start although its records changed incompatibly: the value that the error names.
  * @param skipEntry Commands that stop the state machine and are skipped, the same on all members: CLUSTER:INDEX, as the error
  *     names it.
@@ -102,6 +106,9 @@ record RaftProperties(
         @DefaultValue("true") boolean daemonThreads,
         @DefaultValue("false") boolean olderMembers,
         @Nullable Integer applicationVersion,
+        @Nullable Integer effectsSince,
+        @Nullable DataSize maxEffectBytes,
+        @Nullable Duration keepKeys,
         @Nullable String acceptCodecShape,
         @Nullable List<String> skipEntry,
         @DefaultValue("false") boolean certificateRoles,
@@ -172,6 +179,9 @@ record RaftProperties(
         set(replaces, builder::replaces);
         set(ignoreCluster, builder::ignoreCluster);
         set(applicationVersion, builder::applicationVersion);
+        set(effectsSince, builder::effectsSince);
+        set(maxEffectBytes, size -> builder.maxEffectBytes(size.toBytes()));
+        set(keepKeys, builder::keepKeys);
         set(acceptCodecShape, builder::acceptCodecShape);
         set(skipEntry, entries -> entries.forEach(builder::skipEntry));
         set(clusterName, builder::clusterName);

@@ -45,6 +45,10 @@ final class StoreCheck {
      * @param application the settings of the application's own member or client, if it has one
      */
     static void run(RaftProperties store, @Nullable RaftProperties application) {
+        String noEffects = "must not be given: a store's commands have no effects";
+        refuse("effectsSince", store.effectsSince(), noEffects);
+        refuse("maxEffectBytes", store.maxEffectBytes(), noEffects);
+        refuse("keepKeys", store.keepKeys(), noEffects);
         refuse("maxEntryBytes", store.maxEntryBytes(), "must not be given: a store takes requests of up to 1.5 MiB");
         if (store.hasClient()) {
             checkConnected(store);

@@ -1,0 +1,33 @@
+package dev.coracle.spring;
+
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Topic;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A bean that publishes the events of a topic, for the application's member or for all groups of its host. It must not depend on
+ * the {@code Raft} or the {@code RaftHost}, which are created after it.
+ *
+ * @param <T> the type of the topic
+ */
+public interface PublisherBean<T> extends Publisher<T> {
+    /** The topic; the same at each call. */
+    Topic<T> topic();
+
+    /** Makes a bean of a function. */
+    static <T> PublisherBean<T> of(Topic<T> topic, Publisher<T> publisher) {
+        return new PublisherBean<>() {
+            @Override
+            public Topic<T> topic() {
+                return topic;
+            }
+
+            @Override
+            public CompletionStage<?> publish(List<Event<T>> events) throws Exception {
+                return publisher.publish(events);
+            }
+        };
+    }
+}
