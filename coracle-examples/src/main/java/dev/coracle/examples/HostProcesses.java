@@ -1,6 +1,5 @@
-package dev.coracle.examples.shards;
+package dev.coracle.examples;
 
-import dev.coracle.examples.ThisProgram;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -11,15 +10,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Three {@link MapHost}s on free ports. Their standard input is a pipe from this process, so they end when it does. */
-final class HostProcesses implements AutoCloseable {
+/** Three hosts on free ports. Their standard input is a pipe from this process, so they end when it does. */
+public final class HostProcesses implements AutoCloseable {
     private final Path folder;
+    private final Class<?> program;
     private final List<String> addresses;
     private final Map<String, Process> processes = new HashMap<>();
 
     /** Picks the ports. The data and the logs will be in {@code folder}. */
-    HostProcesses(Path folder) throws IOException {
+    /** @param program takes its directory, its address, and the addresses of all three */
+    public HostProcesses(Path folder, Class<?> program) throws IOException {
         this.folder = folder;
+        this.program = program;
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
         // All are held at once, so that they differ.
         try (ServerSocket first = new ServerSocket(0, 1, loopback);
@@ -31,27 +33,32 @@ final class HostProcesses implements AutoCloseable {
         }
     }
 
-    List<String> addresses() {
+    public List<String> addresses() {
         return addresses;
     }
 
+    /** The data directory of a host. */
+    public Path directory(String address) {
+        return folder.resolve("host-" + (addresses.indexOf(address) + 1));
+    }
+
     /** Starts a host, for the first time or again. */
-    void start(String address) throws IOException {
-        String name = "host-" + (addresses.indexOf(address) + 1);
-        List<String> command = new ArrayList<>(ThisProgram.command(ThisProgram.SMALL, MapHost.class.getName()));
-        command.addAll(List.of(folder.resolve(name).toString(), address));
+    public void start(String address) throws IOException {
+        Path directory = directory(address);
+        List<String> command = new ArrayList<>(ThisProgram.command(ThisProgram.SMALL, program.getName()));
+        command.addAll(List.of(directory.toString(), address));
         command.addAll(addresses);
         processes.put(
                 address,
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                                folder.resolve(name + ".log").toFile()))
+                                Path.of(directory + ".log").toFile()))
                         .start());
     }
 
     /** Sends SIGKILL, and waits for the end. */
-    void kill(String address) {
+    public void kill(String address) {
         Objects.requireNonNull(processes.get(address))
                 .destroyForcibly()
                 .onExit()

@@ -13,14 +13,14 @@ import java.util.concurrent.ThreadLocalRandom;
  * Ports for nodes that must know each other's before they listen. They are below those that systems hand out by themselves,
  * so that no socket of a node that starts takes the port of the next.
  */
-final class FreePorts {
+public final class FreePorts {
     private static final int FIRST = 20_000;
     private static final int RANGE = 12_000;
 
     private FreePorts() {}
 
     /** So many ports of the loopback interface that were free for TCP and UDP a moment ago. */
-    static List<Integer> find(int count) throws IOException {
+    public static List<Integer> find(int count) throws IOException {
         List<Integer> ports = new ArrayList<>();
         int start = ThreadLocalRandom.current().nextInt(RANGE);
         for (int tried = 0; ports.size() < count; tried++) {

@@ -1,6 +1,7 @@
 package dev.coracle.race;
 
 import dev.coracle.benchmarks.Machine;
+import dev.coracle.race.effects.EffectsRaceCommand;
 import dev.coracle.race.groups.GroupsRaceCommand;
 import dev.coracle.race.store.StoreRaceCommand;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** The command {@code race}. */
 @Command(
         name = "race",
-        subcommands = {StoreRaceCommand.class, GroupsRaceCommand.class},
+        subcommands = {StoreRaceCommand.class, GroupsRaceCommand.class, EffectsRaceCommand.class},
         description = {
             "Measures Coracle and other implementations of Raft under the same load on this machine.",
             "",
@@ -61,6 +62,8 @@ final class RaceCommand implements Callable<Integer> {
                         StoreRaceCommand.Part.class, title -> Titles.parse(StoreRaceCommand.Part.class, title))
                 .registerConverter(
                         GroupsRaceCommand.Part.class, title -> Titles.parse(GroupsRaceCommand.Part.class, title))
+                .registerConverter(
+                        EffectsRaceCommand.Part.class, title -> Titles.parse(EffectsRaceCommand.Part.class, title))
                 .registerConverter(AeronIdle.class, title -> Titles.parse(AeronIdle.class, title));
     }
 

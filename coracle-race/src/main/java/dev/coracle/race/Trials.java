@@ -38,6 +38,11 @@ public final class Trials implements AutoCloseable {
                 aeronIdle);
     }
 
+    /** Makes a folder for nodes that run in this process. */
+    public synchronized Path newDirectory() throws IOException {
+        return newFolder(parent);
+    }
+
     private Path newFolder(Path where) throws IOException {
         Path folder = Files.createTempDirectory(where, PREFIX).toAbsolutePath();
         folders.add(folder);

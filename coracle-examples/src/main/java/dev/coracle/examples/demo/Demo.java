@@ -3,6 +3,7 @@ package dev.coracle.examples.demo;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.bank.BankDemo;
 import dev.coracle.examples.shards.ShardsDemo;
 import dev.coracle.node.FileDisk;
 import dev.coracle.server.Signals;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "demo",
-        subcommands = ShardsDemo.class,
+        subcommands = {ShardsDemo.class, BankDemo.class},
         header = "Starts three memstores, kills the one that leads, and checks that nothing is lost.",
         description = {
             "",

@@ -6,6 +6,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
 import dev.coracle.examples.Folders;
+import dev.coracle.examples.HostProcesses;
 import dev.coracle.examples.shards.MapShard.Get;
 import dev.coracle.examples.shards.MapShard.Put;
 import dev.coracle.examples.shards.MapShard.Request;
@@ -57,7 +58,7 @@ public final class ShardsDemo implements Callable<Integer> {
         Signals.onStop(Thread.currentThread()::interrupt);
         Path folder = Files.createTempDirectory("coracle-shards-");
         int status = CommandLine.ExitCode.SOFTWARE;
-        try (HostProcesses hosts = new HostProcesses(folder);
+        try (HostProcesses hosts = new HostProcesses(folder, MapHost.class);
                 HostClient client = HostClient.builder()
                         .addresses(hosts.addresses())
                         .requestTimeout(TIMEOUT)

@@ -1,0 +1,53 @@
+package dev.coracle.examples.bank;
+
+import dev.coracle.RaftHost;
+import dev.coracle.StartException;
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Publisher;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.List;
+
+/** One host of the bank. It publishes the bookings as lines of a file, and runs until its input ends. */
+public final class BankHost {
+    static final int SHARDS = 8;
+
+    private BankHost() {}
+
+    /** The file that all hosts append to. */
+    static Path statement(Path dataDirectory) {
+        return dataDirectory.resolveSibling("bookings.txt");
+    }
+
+    /** Takes the data directory, this host's address, and the addresses of all three. */
+    public static void main(String[] arguments) throws StartException, StorageException, IOException {
+        Path directory = Path.of(arguments[0]);
+        RaftHost host = RaftHost.builder()
+                .dataDirectory(directory)
+                .raftAddress(arguments[1])
+                .founders(Arrays.copyOfRange(arguments, 2, arguments.length))
+                .shards(Accounts.SHARDS.name(), Accounts.TYPE, SHARDS)
+                .publisher(Accounts.BOOKINGS, Publisher.blocking(events -> append(events, statement(directory))))
+                .start();
+        try (host) {
+            System.in.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+
+    /** One write for each line keeps the lines of several processes apart. */
+    private static void append(List<Event<Accounts.Booked>> events, Path file) throws IOException {
+        try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            for (Event<Accounts.Booked> event : events) {
+                Accounts.Booked booked = event.value();
+                String line = event.id() + " " + booked.account() + " " + booked.number() + " " + booked.cents() + "\n";
+                out.write(line.getBytes(StandardCharsets.UTF_8));
+            }
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package dev.coracle.race.effects;
+
+import dev.coracle.StartException;
+import dev.coracle.node.StorageException;
+import dev.coracle.race.Spread;
+import dev.coracle.race.Trials;
+import dev.coracle.race.TurnOptions;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code coracle race effects}. */
+@Command(
+        name = "effects",
+        description = "Measures what effects and keys cost, on durable members and hosts in one process.")
+public final class EffectsRaceCommand implements Callable<Integer> {
+    /** What can be measured. */
+    public enum Part {
+        /** A command that emits an event to a publisher that does nothing, beside a plain one. */
+        EVENTS,
+        /** A command with a key, beside one in a session. */
+        KEYS,
+        /** A command whose message is applied on another of 16 shards, beside a plain one. */
+        TRANSFERS,
+        /** Scheduling and firing with a million pending timers, beside a thousand. */
+        PENDING,
+        /** How late timers fire while 100,000 are pending. */
+        LATENESS
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(paramLabel = "PART", description = "events, keys, transfers, pending or lateness. Default: all.")
+    private List<Part> parts = List.of(Part.values());
+
+    @Mixin
+    private TurnOptions options;
+
+    EffectsRaceCommand() {}
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, StartException, StorageException {
+        Path parent = options.check(spec);
+        PrintWriter out = spec.commandLine().getOut();
+        out.println("One client with 1,024 commands of 128 bytes in flight. " + options.text());
+        for (Part part : parts) {
+            try (Trials trials = new Trials(parent);
+                    EffectsRace race = new EffectsRace(trials.newDirectory(), options)) {
+                out.println(
+                        switch (part) {
+                            case EVENTS -> line("plain", "with an event", race.events());
+                            case KEYS -> line("in a session", "with a key", race.keys());
+                            case TRANSFERS -> line("plain on 16 shards", "transfers", race.transfers());
+                            case PENDING ->
+                                line("timers beside 1,000", "beside 1,000,000", race.pending(1_000, 1_000_000));
+                            case LATENESS ->
+                                "99 % of the timers beside 100,000 fire within " + race.lateness(100_000) + " ms";
+                        });
+                out.flush();
+            }
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private static String line(String base, String other, EffectsRace.Comparison result) {
+        Spread ratio = result.ratio();
+        return String.format(
+                Locale.ROOT,
+                "%s: %,.0f a second; %s: %,.0f; ratio %.2f (%.2f to %.2f)",
+                base,
+                result.base().median(),
+                other,
+                result.other().median(),
+                ratio.median(),
+                ratio.least(),
+                ratio.most());
+    }
+}
