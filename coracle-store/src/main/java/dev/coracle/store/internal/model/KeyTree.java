@@ -48,7 +48,8 @@ final class KeyTree {
         return size;
     }
 
-    @Nullable KeyValue get(byte[] key) {
+    @Nullable
+    KeyValue get(byte[] key) {
         KeyTree node = this;
         while (!node.leaf) {
             node = node.child(node.placeOfChild(key));
@@ -82,7 +83,9 @@ final class KeyTree {
 
             @Override
             public Iterator<KeyValue> iterator() {
-                return descending ? new Cursor(KeyTree.this, to - 1, from - 1, -1) : new Cursor(KeyTree.this, from, to, 1);
+                return descending
+                        ? new Cursor(KeyTree.this, to - 1, from - 1, -1)
+                        : new Cursor(KeyTree.this, from, to, 1);
             }
         };
     }
@@ -104,10 +107,18 @@ final class KeyTree {
         }
         int place = search(key);
         if (entry == null) {
-            return place < 0 ? this : withEntries(place, splice(keys, place, place + 1, EMPTY.keys), splice(items, place, place + 1, EMPTY.items));
+            return place < 0
+                    ? this
+                    : withEntries(
+                            place,
+                            splice(keys, place, place + 1, EMPTY.keys),
+                            splice(items, place, place + 1, EMPTY.items));
         }
         return place < 0
-                ? withEntries(~place, splice(keys, ~place, ~place, new byte[][] {key}), splice(items, ~place, ~place, new Object[] {entry}))
+                ? withEntries(
+                        ~place,
+                        splice(keys, ~place, ~place, new byte[][] {key}),
+                        splice(items, ~place, ~place, new Object[] {entry}))
                 : replace(place, key, entry, size);
     }
 

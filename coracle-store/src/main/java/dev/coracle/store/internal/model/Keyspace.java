@@ -33,9 +33,7 @@ public final class Keyspace {
     }
 
     Collection<KeyValue> descending(Span span) {
-        return span.isSingle()
-                ? single(span.key())
-                : range(span, true);
+        return span.isSingle() ? single(span.key()) : range(span, true);
     }
 
     private List<KeyValue> single(ByteString key) {

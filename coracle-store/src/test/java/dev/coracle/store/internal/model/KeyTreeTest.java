@@ -62,7 +62,8 @@ class KeyTreeTest {
         byte[] from = ordered ? one : other;
         byte[] to = ordered ? other : one;
         NavigableMap<byte[], KeyValue> range = expected.subMap(from, true, to, false);
-        assertThat(List.copyOf(tree.between(tree.rank(from), tree.rank(to), false))).isEqualTo(List.copyOf(range.values()));
+        assertThat(List.copyOf(tree.between(tree.rank(from), tree.rank(to), false)))
+                .isEqualTo(List.copyOf(range.values()));
         assertThat(List.copyOf(tree.between(tree.rank(from), tree.rank(to), true)))
                 .isEqualTo(List.copyOf(range.descendingMap().values()));
     }
