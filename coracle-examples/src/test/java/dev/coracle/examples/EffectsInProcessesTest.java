@@ -130,7 +130,7 @@ class EffectsInProcessesTest {
     @TempDir
     Path folder;
 
-    private final List<String> addresses = Ports.addresses(3);
+    private List<String> addresses;
     private final Map<String, Process> processes = new HashMap<>();
     private final RaftClient<Long, Long> client = RaftClient.builder(Codec.int64(), Codec.int64())
             .addresses(addresses)
@@ -148,6 +148,11 @@ class EffectsInProcessesTest {
             statement.execute("CREATE TABLE sources (source TEXT PRIMARY KEY, last_id TEXT)");
             statement.execute("CREATE TABLE sums (value INTEGER)");
         }
+    }
+
+    @BeforeEach
+    void chooseAddresses() throws IOException {
+        addresses = Ports.addresses(3);
     }
 
     @AfterEach

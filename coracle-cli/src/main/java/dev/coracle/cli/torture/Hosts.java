@@ -8,6 +8,8 @@ import dev.coracle.cli.torture.host.Events.Event;
 import dev.coracle.cli.torture.host.HostProgram;
 import dev.coracle.cli.torture.host.ShardedMap;
 import dev.coracle.commands.WalCommand;
+import dev.coracle.examples.bank.Bank;
+import dev.coracle.examples.bank.Customers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,23 +17,32 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
-/** What a run has in addition if its members are hosts: clients outside of them, and checks of their shared logs. */
+/** What a run has in addition if its members are hosts: clients outside of them, a bank, and checks of their shared logs. */
 final class Hosts implements AutoCloseable {
     /** The option of {@code torture} that makes it a host. The host's arguments follow. */
     static final String AS_HOST = "--as-host";
 
+    private static final int CUSTOMERS_IN_FLIGHT = 2;
+
     private final Torture.Options options;
     private final List<Member> members;
     private final Path eventFile;
+    private final Path statement;
     private final Events events;
     private final List<HostClient> clients = new ArrayList<>();
+    /** Null until the bank has started. */
+    private @Nullable Customers customers;
 
     Hosts(Torture.Options options, List<Member> members) {
         this.options = options;
         this.members = members;
         eventFile = options.folder().resolve("events");
+        statement = options.folder().resolve("bookings.txt");
         events = new Events(eventFile);
     }
 
@@ -42,6 +53,8 @@ final class Hosts implements AutoCloseable {
                 String.join(",", addresses()),
                 HostProgram.EVENTS,
                 eventFile.toString(),
+                HostProgram.STATEMENT,
+                statement.toString(),
                 "--on-disk=" + options.isOnDisk());
     }
 
@@ -51,13 +64,39 @@ final class Hosts implements AutoCloseable {
 
     /** Opens a {@link HostClient}, which chooses the hosts by itself. */
     Clients.Route connect(Duration timeout) {
+        ShardedMap map = ShardedMap.of(open(timeout), options.isOnDisk());
+        return (member, key, value) -> map.send(key, value);
+    }
+
+    private HostClient open(Duration timeout) {
         HostClient client = HostClient.builder()
                 .addresses(addresses())
                 .requestTimeout(timeout)
                 .open();
         clients.add(client);
-        ShardedMap map = ShardedMap.of(client, options.isOnDisk());
-        return (member, key, value) -> map.send(key, value);
+        return client;
+    }
+
+    /** Opens the bank's accounts, and starts its customers. */
+    void startBank(Duration timeout) throws IOException, InterruptedException {
+        Bank bank = new Bank(open(timeout), statement);
+        try {
+            bank.open();
+        } catch (ExecutionException e) {
+            throw new IOException("the bank's accounts were not opened: " + e.getMessage(), e);
+        }
+        customers = bank.serve(CUSTOMERS_IN_FLIGHT);
+    }
+
+    /** Stops the customers, and counts the money and the events. */
+    Check auditBank(Duration timeout) throws InterruptedException {
+        String what = "the bank's money and events are exact";
+        try {
+            Objects.requireNonNull(customers).close();
+            return Check.of(what, new Bank(open(timeout), statement).audit(), "bookings", List.of());
+        } catch (IOException | ExecutionException e) {
+            return new Check(what, false, String.valueOf(e.getMessage()));
+        }
     }
 
     /** Waits until the load has caused housekeeping and snapshots, so that the faults meet their files on a slow machine too. */
@@ -94,6 +133,9 @@ final class Hosts implements AutoCloseable {
 
     @Override
     public void close() {
+        if (customers != null) {
+            customers.stop();
+        }
         clients.forEach(HostClient::close);
     }
 }

@@ -291,6 +291,7 @@ final class Torture implements Run {
         clients.start(options.seed, hosts == null ? null : hosts::connect);
         if (hosts != null) {
             hosts.awaitHousekeeping(CALM_TIMEOUT);
+            hosts.startBank(START_TIMEOUT);
         }
         say("Torturing them for %s, seed %d", text(options.time), options.seed);
         Nemesis nemesis = new Nemesis(lab, members, options.folder, text -> say("%s", text));
@@ -339,6 +340,9 @@ final class Torture implements Run {
                 "the members' states are equal",
                 areEqual,
                 areEqual ? states.iterator().next() : states.toString());
+        if (hosts != null) {
+            checks.add(hosts.auditBank(START_TIMEOUT));
+        }
         readBack(clients, recorder);
         judge(recorder, nemesis);
         if (hosts != null) {

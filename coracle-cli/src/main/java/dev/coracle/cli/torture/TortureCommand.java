@@ -120,7 +120,7 @@ public final class TortureCommand implements Callable<Integer> {
             names = "--hosts",
             description =
                     "Instead of memstores: hosts, 3 by default, with a map in " + ShardedMap.SHARDS
-                            + " shards. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's files). No backups are taken.")
+                            + " shards, and a bank. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's files). No backups are taken.")
     private boolean isOfHosts;
 
     @Option(names = Hosts.AS_HOST, hidden = true, arity = "1..*", description = "This process is a tortured host.")

@@ -1,8 +1,11 @@
 package dev.coracle.cli.scenarios;
 
+import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
-import dev.coracle.StateMachine;
 import dev.coracle.WarningSource;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Topic;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -11,12 +14,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** Keeps the highest number that it was given, so that a command may be repeated. Negative numbers are bugs. */
-class Highest implements StateMachine<Long, Long>, WarningSource {
+/** Keeps the highest number that it was given, so that a command may be repeated. Negative numbers are bugs. Each number is an event, and leaves a timer pending. */
+class Highest implements ActiveStateMachine<Long, Long>, WarningSource {
+    static final Topic<Long> NUMBERS = Topic.of("numbers", Codec.int64());
     static final long THROWS = -1;
     static final long HANGS = -2;
 
@@ -42,12 +47,14 @@ class Highest implements StateMachine<Long, Long>, WarningSource {
     }
 
     @Override
-    public Long apply(Long number) {
+    public Long apply(Long number, Effects<Long> effects) {
         if (number == THROWS) {
             throw new IllegalStateException("a bug");
         } else if (number == HANGS) {
             endOfHang.join();
         }
+        effects.emit(NUMBERS, number);
+        effects.schedule("after " + number, effects.now().plus(Duration.ofDays(1)), number);
         long next = Math.max(highest, number);
         highest = next;
         return next;

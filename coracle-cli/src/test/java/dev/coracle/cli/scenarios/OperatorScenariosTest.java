@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The manual's promises to operators, on every {@link Shape}. Snapshots travel slowly, so that a small state stands for a large
+ * The manual's promises to operators, on every {@link Shape}. Timers are always pending. Snapshots travel slowly, so that a small state stands for a large
  * one. The store is exempt from the bugs of state machines, since it runs no code of the application.
  */
 @Tag("long")
@@ -109,6 +109,8 @@ class OperatorScenariosTest {
     @EnumSource
     void aBackupFoundsANewClusterThatTheOthersJoin(Shape shape) throws Exception {
         found(shape);
+        pods.blockPublishers();
+        pods.write(0);
         String backup = directory.resolve("backup").toString();
         pods.awaitStatus(0, "backup", backup);
         for (int pod = 0; pod < 3; pod++) {
@@ -118,8 +120,13 @@ class OperatorScenariosTest {
         assertThat(pods.offline("restore", backup, "--data-dir=" + pods.volume(0)))
                 .as(pods::output)
                 .isZero();
+        pods.unblockPublishers();
         pods.start(0);
         pods.start(1);
+        if (shape != Shape.STORE) {
+            pods.awaitProblem("cluster effects --release");
+            pods.awaitStatus(0, "effects", "--release");
+        }
         pods.assertNothingLost(1);
     }
 

@@ -23,6 +23,9 @@ record Pod(long id, Supplier<CompletableFuture<RaftStatus>> status, List<Part> p
             return Optional.empty();
         }
 
+        /** Checks that so many timers are pending, and no event is. */
+        default void assertTimersAlone(long count) {}
+
         /** Makes the state large enough for a slow transfer. */
         default void fill() {}
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Member;
 import dev.coracle.commands.ClusterCommand;
+import dev.coracle.effects.Event;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -12,7 +13,9 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -34,6 +37,8 @@ final class Pods implements AutoCloseable {
     private final Pod[] running = new Pod[3];
     private final int[] volumes = new int[3];
     private final CompletableFuture<Boolean> endOfHang = new CompletableFuture<>();
+    private final Set<Long> published = ConcurrentHashMap.newKeySet();
+    private volatile CompletableFuture<Boolean> receiver = CompletableFuture.completedFuture(true);
     private List<String> skipped = List.of();
     private long written;
     private String output = "";
@@ -86,8 +91,8 @@ final class Pods implements AutoCloseable {
     }
 
     private void start(int pod, List<Member> first) throws Exception {
-        running[pod] =
-                shape.start(new Shape.Options(addresses.get(pod), volume(pod), addresses, first, skipped, endOfHang));
+        running[pod] = shape.start(new Shape.Options(
+                addresses.get(pod), volume(pod), addresses, first, skipped, endOfHang, this::publish));
     }
 
     void stop(int pod) {
@@ -101,6 +106,20 @@ final class Pods implements AutoCloseable {
     /** Sets the entries that later starts skip. */
     void skip(List<String> entries) {
         skipped = entries;
+    }
+
+    private CompletableFuture<?> publish(List<Event<Long>> events) {
+        return receiver.thenRun(() -> events.forEach(event -> published.add(event.value())));
+    }
+
+    /** From now on events stay pending. */
+    void blockPublishers() {
+        receiver = new CompletableFuture<>();
+    }
+
+    /** Lets later batches pass. The blocked ones never end. */
+    void unblockPublishers() {
+        receiver = CompletableFuture.completedFuture(true);
     }
 
     void endHang() {
@@ -123,7 +142,9 @@ final class Pods implements AutoCloseable {
             long[] found = new long[1];
             repeat(() -> found[0] = part.read());
             assertThat(found[0]).isEqualTo(written);
+            repeat(() -> part.assertTimersAlone(written));
         }
+        assertThat(published).hasSize(shape == Shape.STORE ? 0 : (int) written);
     }
 
     /** Runs a command below {@code cluster} against the running cluster, and returns its exit status. */

@@ -1,5 +1,7 @@
 package dev.coracle.cli.scenarios;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.coracle.Codec;
 import dev.coracle.Consistency;
 import dev.coracle.GroupStatus;
@@ -10,6 +12,8 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StopReason;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Publisher;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
 import java.nio.file.Path;
@@ -56,6 +60,7 @@ enum Shape {
                     .requestTimeout(TIMEOUT)
                     .snapshotBytesPerSecond(BYTES_PER_SECOND)
                     .shards("numbers", type, 2)
+                    .publisher(Highest.NUMBERS, options.publisher)
                     .group(Store.GROUP, Store.TYPE.catchUpEntries(1));
             options.skipped.forEach(builder::skipEntry);
             RaftHost host = (options.first.isEmpty()
@@ -93,7 +98,8 @@ enum Shape {
             List<String> addresses,
             List<Member> first,
             List<String> skipped,
-            CompletableFuture<?> endOfHang) {
+            CompletableFuture<?> endOfHang,
+            Publisher<Long> publisher) {
         String[] founders() {
             return addresses.toArray(String[]::new);
         }
@@ -103,7 +109,7 @@ enum Shape {
 
     private static Pod startMember(Highest machine, Options options) throws Exception {
         RaftBuilder<Long, Long, Highest> builder = Raft.builder(machine, Codec.int64(), Codec.int64());
-        configure(builder, options);
+        configure(builder.publisher(Highest.NUMBERS, options.publisher), options);
         Raft<Long, Long, Highest> raft = builder.start();
         return new Pod(
                 raft.id(),
@@ -145,6 +151,13 @@ enum Shape {
         @Override
         public long readStale() {
             return replica.get().read(Consistency.STALE, Highest::highest).join();
+        }
+
+        @Override
+        public void assertTimersAlone(long count) {
+            EffectsStatus effects = replica.get().effects().status().join();
+            assertThat(effects.timers()).isEqualTo(count);
+            assertThat(effects.backlogs()).isEmpty();
         }
 
         @Override

@@ -2,16 +2,10 @@ package dev.coracle.examples.bank;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftException;
-import dev.coracle.Shards;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
-import dev.coracle.effects.Once;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.HostProcesses;
-import dev.coracle.examples.bank.Accounts.Balance;
-import dev.coracle.examples.bank.Accounts.Bookings;
-import dev.coracle.examples.bank.Accounts.Open;
-import dev.coracle.examples.bank.Accounts.Request;
 import dev.coracle.node.StorageException;
 import dev.coracle.server.Signals;
 import java.io.ByteArrayInputStream;
@@ -19,16 +13,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.Locale;
-import java.util.Map;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,11 +28,9 @@ import picocli.CommandLine.Spec;
         description =
                 "Runs accounts on three hosts, kills one, restores a backup that was taken under load, and counts the money.")
 public final class BankDemo implements Callable<Integer> {
-    private static final long OPENING_CENTS = 100_000;
+    private static final int IN_FLIGHT = 16;
     private static final int REQUESTS = 200;
     private static final int INTERRUPTED = 130;
-    private static final int POLL_MILLIS = 100;
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Option(
             names = {"-h", "--help"},
@@ -82,27 +67,23 @@ public final class BankDemo implements Callable<Integer> {
         print("Starting three hosts with %d accounts on %d shards", Customers.NAMES.size(), BankHost.SHARDS);
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         try (HostClient client = start(hosts)) {
-            Shards<Request, Long> bank = client.shards(Accounts.SHARDS.name(), Accounts.TYPE);
-            for (String name : Customers.NAMES) {
-                bank.of(name)
-                        .propose(new Open(name, OPENING_CENTS), Once.key("open " + name))
-                        .get();
-            }
+            Bank bank = bank(client, hosts);
+            bank.open();
             String victim = hosts.addresses().get(0);
             print("Sending transfers and holds, each twice, and killing a host (SIGKILL) in the middle");
-            try (Customers customers = new Customers(bank)) {
-                customers.await(REQUESTS, TIMEOUT);
+            try (Customers customers = bank.serve(IN_FLIGHT)) {
+                customers.await(REQUESTS, Bank.TIMEOUT);
                 hosts.kill(victim);
-                customers.await(REQUESTS, TIMEOUT);
+                customers.await(REQUESTS, Bank.TIMEOUT);
             }
-            audit(client, hosts);
+            audit(bank);
             print("Taking a backup while the transfers go on");
-            try (Customers customers = new Customers(bank)) {
-                customers.await(REQUESTS / 2, TIMEOUT);
+            try (Customers customers = bank.serve(IN_FLIGHT)) {
+                customers.await(REQUESTS / 2, Bank.TIMEOUT);
                 client.backup(backup);
-                customers.await(REQUESTS / 2, TIMEOUT);
+                customers.await(REQUESTS / 2, Bank.TIMEOUT);
             }
-            audit(client, hosts);
+            audit(bank);
         }
         return backup.toByteArray();
     }
@@ -118,7 +99,7 @@ public final class BankDemo implements Callable<Integer> {
                 hosts.directory(hosts.addresses().get(0)),
                 StoppedHost.Source.host(new ByteArrayInputStream(backup)).publishing());
         try (HostClient client = start(hosts)) {
-            audit(client, hosts);
+            audit(bank(client, hosts));
         }
     }
 
@@ -128,11 +109,11 @@ public final class BankDemo implements Callable<Integer> {
         }
         HostClient client = HostClient.builder()
                 .addresses(hosts.addresses())
-                .requestTimeout(TIMEOUT)
+                .requestTimeout(Bank.TIMEOUT)
                 .open();
         boolean started = false;
         try {
-            await(
+            Bank.await(
                     "the hosts did not start",
                     () -> client.status()
                             .thenApply(host -> !host.groups().isEmpty()
@@ -148,63 +129,15 @@ public final class BankDemo implements Callable<Integer> {
         }
     }
 
-    /** Waits until no money is on its way, and compares the balances with each other and with the published bookings. */
-    private void audit(HostClient client, HostProcesses hosts)
-            throws IOException, InterruptedException, ExecutionException {
-        Shards<Request, Long> bank = client.shards(Accounts.SHARDS.name(), Accounts.TYPE);
-        // A shard that was asked early may get a message from one that is asked later, and answer it with a return.
-        for (int round = 0; round < 3; round++) {
-            await(
-                    "the effects were not carried out",
-                    () -> IntStream.range(0, BankHost.SHARDS)
-                            .allMatch(shard -> client.effects(bank.groupName(shard))
-                                    .status()
-                                    .thenApply(status -> status.backlogs().isEmpty() && status.timers() == 0)
-                                    .exceptionally(noLeader -> false)
-                                    .join()));
-        }
-        Map<String, Long> published = readStatement(
-                BankHost.statement(hosts.directory(hosts.addresses().get(0))));
-        long total = 0;
-        long events = 0;
-        for (String name : Customers.NAMES) {
-            long balance = bank.of(name).query(new Balance(name)).get();
-            long bookings = bank.of(name).query(new Bookings(name)).get();
-            long booked = LongStream.rangeClosed(1, bookings)
-                    .map(number -> published.getOrDefault(name + " " + number, 0L))
-                    .sum();
-            if (booked != balance) {
-                throw new IOException("FAILED: " + name + " has " + balance
-                        + " cents, and the published bookings add up to " + booked);
-            }
-            total += balance;
-            events += bookings;
-        }
-        long expected = OPENING_CENTS * Customers.NAMES.size();
-        if (total != expected) {
-            throw new IOException("FAILED: the bank has " + total + " cents instead of " + expected);
-        }
-        print("  the bank has exactly %,d cents, and all %,d bookings have arrived: ok", total, events);
+    private static Bank bank(HostClient client, HostProcesses hosts) {
+        return new Bank(
+                client, BankHost.statement(hosts.directory(hosts.addresses().get(0))));
     }
 
-    /** The cents by account and number. A booking after the restore replaces one that was lost with the hosts, since its id is greater. */
-    private static Map<String, Long> readStatement(Path file) throws IOException {
-        Map<String, Long> cents = new HashMap<>();
-        for (String line : new TreeSet<>(Files.readAllLines(file))) {
-            String[] words = line.split(" ", -1);
-            cents.put(words[1] + " " + words[2], Long.parseLong(words[3]));
-        }
-        return cents;
-    }
-
-    private static void await(String otherwise, BooleanSupplier condition) throws IOException, InterruptedException {
-        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadlineNanos > 0) {
-                throw new IOException(otherwise + " within " + TIMEOUT.toSeconds() + " s");
-            }
-            Thread.sleep(POLL_MILLIS);
-        }
+    private void audit(Bank bank) throws IOException, InterruptedException, ExecutionException {
+        print(
+                "  the bank has exactly %,d cents, and all %,d bookings have arrived: ok",
+                Bank.TOTAL_CENTS, bank.audit());
     }
 
     private void print(String format, Object... values) {

@@ -1,6 +1,7 @@
 package dev.coracle.examples.bank;
 
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Publisher;
@@ -25,16 +26,20 @@ public final class BankHost {
         return dataDirectory.resolveSibling("bookings.txt");
     }
 
+    /** Adds the accounts to a host, with a publisher that appends the bookings to a file. */
+    public static RaftHostBuilder declare(RaftHostBuilder host, Path statement) {
+        return host.shards(Accounts.SHARDS.name(), Accounts.TYPE, SHARDS)
+                .publisher(Accounts.BOOKINGS, Publisher.blocking(events -> append(events, statement)));
+    }
+
     /** Takes the data directory, this host's address, and the addresses of all three. */
     public static void main(String[] arguments) throws StartException, StorageException, IOException {
         Path directory = Path.of(arguments[0]);
-        RaftHost host = RaftHost.builder()
+        RaftHostBuilder builder = RaftHost.builder()
                 .dataDirectory(directory)
                 .raftAddress(arguments[1])
-                .founders(Arrays.copyOfRange(arguments, 2, arguments.length))
-                .shards(Accounts.SHARDS.name(), Accounts.TYPE, SHARDS)
-                .publisher(Accounts.BOOKINGS, Publisher.blocking(events -> append(events, statement(directory))))
-                .start();
+                .founders(Arrays.copyOfRange(arguments, 2, arguments.length));
+        RaftHost host = declare(builder, statement(directory)).start();
         try (host) {
             System.in.transferTo(OutputStream.nullOutputStream());
         }

@@ -17,20 +17,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /** Sends transfers and holds until it is closed. Each request is sent twice, as by a browser that has lost its connection. */
-final class Customers implements AutoCloseable {
+public final class Customers implements AutoCloseable {
     static final List<String> NAMES =
             IntStream.range(0, 40).mapToObj(i -> "customer-" + i).toList();
 
-    private static final int IN_FLIGHT = 16;
-
     private final Shards<Request, Long> bank;
-    private final Semaphore room = new Semaphore(IN_FLIGHT);
+    private final int inFlight;
+    private final Semaphore room;
     private final Semaphore answered = new Semaphore(0);
     private final AtomicInteger contradictions = new AtomicInteger();
     private final CompletableFuture<Void> sending;
     private volatile boolean closed;
 
-    Customers(Shards<Request, Long> bank) {
+    Customers(Shards<Request, Long> bank, int inFlight) {
+        this.inFlight = inFlight;
+        room = new Semaphore(inFlight);
         this.bank = bank;
         sending = CompletableFuture.runAsync(this::run, task -> new Thread(task, "customers").start());
     }
@@ -65,12 +66,17 @@ final class Customers implements AutoCloseable {
         }
     }
 
+    /** Starts no further request. */
+    public void stop() {
+        closed = true;
+    }
+
     /** Waits for the pending requests. */
     @Override
     public void close() throws IOException {
-        closed = true;
+        stop();
         sending.join();
-        room.acquireUninterruptibly(IN_FLIGHT);
+        room.acquireUninterruptibly(inFlight);
         if (contradictions.get() > 0) {
             throw new IOException(contradictions + " repeated requests got another result");
         }

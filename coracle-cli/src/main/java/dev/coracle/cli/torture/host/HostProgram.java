@@ -11,6 +11,7 @@ import dev.coracle.HostStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
+import dev.coracle.examples.bank.BankHost;
 import dev.coracle.examples.demo.Web.Answer;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;
@@ -33,6 +34,8 @@ public final class HostProgram {
     public static final String FOUNDERS = "--founders";
     /** The option with the file of the {@link Events}. */
     public static final String EVENTS = "--events";
+    /** The option with the file of the bank's bookings. */
+    public static final String STATEMENT = "--statement";
 
     private static final int SEGMENT_BYTES = 256 << 10;
 
@@ -52,7 +55,7 @@ public final class HostProgram {
     public static String run(List<String> arguments, boolean isOnDisk) throws IOException, InterruptedException {
         List<String> founders = List.of(option(arguments, FOUNDERS).split(",", -1));
         GroupType<Shard.Request, String, Shard> type = ShardedMap.type(isOnDisk);
-        try (RaftHost host = RaftHost.builder()
+        try (RaftHost host = BankHost.declare(RaftHost.builder(), Path.of(option(arguments, STATEMENT)))
                 .raftAddress(option(arguments, "--raft-addr"))
                 .dataDirectory(Path.of(option(arguments, "--data-dir")))
                 .founders(founders.toArray(String[]::new))
@@ -122,7 +125,7 @@ public final class HostProgram {
                 : new Answer(503, "another host leads");
     }
 
-    /** A hash of each replica, read linearizably. It fails unless exactly the present hosts vote in every group. */
+    /** A hash of each shard of the map, read linearizably. It fails unless exactly the present hosts vote in every group. */
     private Answer digest() {
         HostStatus status = host.status();
         List<Long> hosts = status.hosts().stream().map(member -> member.id()).toList();
@@ -131,6 +134,9 @@ public final class HostProgram {
         for (GroupStatus group : status.groups()) {
             if (hosts.size() != founders.size() || !group.voters().equals(hosts)) {
                 return new Answer(503, "the hosts are " + hosts + ", and " + group);
+            }
+            if (!group.name().startsWith(ShardedMap.NAME + "/")) {
+                continue;
             }
             Map<String, String> entries =
                     replica(group.name()).read(Shard::entries).join();

@@ -1,0 +1,117 @@
+package dev.coracle.examples.bank;
+
+import dev.coracle.HostClient;
+import dev.coracle.Shards;
+import dev.coracle.effects.Once;
+import dev.coracle.examples.bank.Accounts.Balance;
+import dev.coracle.examples.bank.Accounts.Bookings;
+import dev.coracle.examples.bank.Accounts.Open;
+import dev.coracle.examples.bank.Accounts.Request;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/** The bank from outside of its hosts: it opens the accounts, lets customers in, and counts the money. */
+public final class Bank {
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private static final long OPENING_CENTS = 100_000;
+    static final long TOTAL_CENTS = OPENING_CENTS * Customers.NAMES.size();
+    private static final int POLL_MILLIS = 100;
+
+    private final HostClient client;
+    private final Shards<Request, Long> shards;
+    private final Path statement;
+
+    /** Takes the file to which the hosts publish the bookings. */
+    public Bank(HostClient client, Path statement) {
+        this.client = client;
+        this.statement = statement;
+        shards = client.shards(Accounts.SHARDS.name(), Accounts.TYPE);
+    }
+
+    /** Opens the accounts of all customers. */
+    public void open() throws InterruptedException, ExecutionException {
+        for (String name : Customers.NAMES) {
+            shards.of(name)
+                    .propose(new Open(name, OPENING_CENTS), Once.key("open " + name))
+                    .get();
+        }
+    }
+
+    /** Starts a load with so many pending requests. */
+    public Customers serve(int inFlight) {
+        return new Customers(shards, inFlight);
+    }
+
+    /**
+     * Waits until no money is on its way, and compares the balances with each other and with the published bookings.
+     *
+     * @return the number of bookings
+     * @throws IOException if money or an event is missing or doubled
+     */
+    public long audit() throws IOException, InterruptedException, ExecutionException {
+        // A shard that was asked early may get a message from one that is asked later, and answer it with a return.
+        for (int round = 0; round < 3; round++) {
+            await(
+                    "the effects were not carried out",
+                    () -> IntStream.range(0, BankHost.SHARDS).allMatch(this::isQuiet));
+        }
+        Map<String, Long> published = readStatement(statement);
+        long total = 0;
+        long events = 0;
+        for (String name : Customers.NAMES) {
+            long balance = shards.of(name).query(new Balance(name)).get();
+            long bookings = shards.of(name).query(new Bookings(name)).get();
+            long booked = LongStream.rangeClosed(1, bookings)
+                    .map(number -> published.getOrDefault(name + " " + number, 0L))
+                    .sum();
+            if (booked != balance) {
+                throw new IOException("FAILED: " + name + " has " + balance
+                        + " cents, and the published bookings add up to " + booked);
+            }
+            total += balance;
+            events += bookings;
+        }
+        if (total != TOTAL_CENTS) {
+            throw new IOException("FAILED: the bank has " + total + " cents instead of " + TOTAL_CENTS);
+        }
+        return events;
+    }
+
+    private boolean isQuiet(int shard) {
+        return client.effects(shards.groupName(shard))
+                .status()
+                .thenApply(status -> status.backlogs().isEmpty() && status.timers() == 0)
+                .exceptionally(noLeader -> false)
+                .join();
+    }
+
+    /** The cents by account and number. A booking after the restore replaces one that was lost with the hosts, since its id is greater. */
+    private static Map<String, Long> readStatement(Path file) throws IOException {
+        Map<String, Long> cents = new HashMap<>();
+        for (String line : new TreeSet<>(Files.readAllLines(file))) {
+            String[] words = line.split(" ", -1);
+            cents.put(words[1] + " " + words[2], Long.parseLong(words[3]));
+        }
+        return cents;
+    }
+
+    static void await(String otherwise, BooleanSupplier condition) throws IOException, InterruptedException {
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadlineNanos > 0) {
+                throw new IOException(otherwise + " within " + TIMEOUT.toSeconds() + " s");
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+}
