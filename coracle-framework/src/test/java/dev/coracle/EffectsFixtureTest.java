@@ -36,7 +36,7 @@ class EffectsFixtureTest {
                     hosts.directory(1), StoppedHost.Source.host(backup).publishing());
             RaftHost host = hosts.start(
                     1,
-                    declare(hosts.alone(1))
+                    declare(hosts.alone(1).clusterName("fixture"))
                             .group("later", Scripted.TYPE)
                             .publisher(
                                     Scripted.NEWS,

@@ -23,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -113,6 +114,39 @@ class EffectsTest {
         released.countDown();
         until("room", () -> raft.effectsStatus().backlogs().isEmpty());
         raft.propose("emit b").join();
+    }
+
+    @Test
+    void aBurstOfCommandsExceedsTheLimitOnlyALittle() throws Exception {
+        var raft = start(builder("a", new Scripted()).maxEffectBytes(400_000));
+        String command = "emit " + "x".repeat(5_000);
+        List<CompletableFuture<Long>> burst =
+                Stream.generate(() -> raft.propose(command)).limit(500).toList();
+
+        assertOverloaded(burst.get(499), "the group is full");
+        assertThat(raft.effectsStatus().usage().get(0).usedBytes()).isBetween(400_000L, 520_000L);
+        assertThat(burst.stream()
+                        .filter(call -> !call.isCompletedExceptionally())
+                        .map(CompletableFuture::join))
+                .isSorted();
+    }
+
+    @Test
+    void timersWithMalformedNamesAreDistinct() throws Exception {
+        var raft = start(builder("a", new Scripted()));
+        raft.propose("malformed").join();
+        assertThat(raft.effectsStatus().timers()).isEqualTo(2);
+    }
+
+    @Test
+    void theMessageOfASingleRaftIsReturned() throws Exception {
+        var raft = start(builder("a", new Scripted()));
+        raft.propose("send b - hello").join();
+        until(
+                "the return",
+                () -> raft.read(machine -> machine.query("returned by b: only the groups"))
+                                .join()
+                        == 1);
     }
 
     @Test

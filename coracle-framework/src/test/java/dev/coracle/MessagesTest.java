@@ -80,6 +80,15 @@ class MessagesTest {
     }
 
     @Test
+    void aBacklogOfMessagesExceedsTheRecipientsLimitOnlyALittle() throws Exception {
+        RaftHost host = start(1, builder -> builder.group("small", Scripted.TYPE.maxEffectBytes(400_000)));
+        send(host, "a", ("send small - emit " + "x".repeat(2_000) + ";").repeat(400));
+        awaitProblem(host, "a", "the group is full");
+        assertThat(effects(host, "small").status().join().usage().get(0).usedBytes())
+                .isBetween(400_000L, 520_000L);
+    }
+
+    @Test
     void eachKindOfRefusalReturnsTheMessageOnce() throws Exception {
         GroupType<String, Long, Scripted> picky = Scripted.TYPE
                 .maxEntryBytes(100)

@@ -37,6 +37,8 @@ class Scripted implements ActiveStateMachine<String, Long>, QueryableStateMachin
                 case "many" ->
                     IntStream.range(0, Integer.parseInt(words[1]))
                             .forEach(i -> effects.schedule("t" + i, Instant.MAX, "never"));
+                case "malformed" ->
+                    List.of("\ud800", "\ud801").forEach(name -> effects.schedule(name, Instant.MAX, "never"));
                 case "cancel" -> effects.cancel(words[1]);
                 case "send" ->
                     effects.send(

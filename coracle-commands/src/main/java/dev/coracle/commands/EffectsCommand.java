@@ -65,6 +65,12 @@ final class EffectsCommand extends ClusterOperations.Operation {
     /** Returns the lines of the status afterwards. */
     private List<String> perform(EffectsControl effects, EffectId last) {
         if (topic != null) {
+            if (RunningCluster.await(effects.status()).backlogs().stream()
+                    .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
+                            && backlog.name().equals(topic))) {
+                throw new IllegalArgumentException("--drop: \"" + GroupTable.visible(topic)
+                        + "\" has no pending events; without options, this command lists the topics that have");
+            }
             RunningCluster.await(effects.dropEvents(topic, last));
         }
         if (recipient != null) {

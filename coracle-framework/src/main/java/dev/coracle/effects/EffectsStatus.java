@@ -42,7 +42,7 @@ public record EffectsStatus(
      * @param age the time since the command of the oldest
      * @param oldest the id of the oldest
      * @param newest the id of the newest
-     * @param problem why the last try has failed; empty if it has not, and on followers
+     * @param problem why the last try has failed, or that it takes long; otherwise empty, as it is on followers
      */
     public record Backlog(
             Kind kind, String name, long count, Duration age, EffectId oldest, EffectId newest, String problem) {}

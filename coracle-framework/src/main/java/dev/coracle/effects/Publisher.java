@@ -1,6 +1,7 @@
 package dev.coracle.effects;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -27,19 +28,17 @@ public interface Publisher<T> {
      * @param <T> the type of the topic
      */
     @FunctionalInterface
-    interface Blocking<T> extends Publisher<T> {
+    interface Blocking<T> {
         /** Returns when the other system has stored all events; otherwise as {@link Publisher#publish}. */
         void store(List<Event<T>> events) throws Exception;
-
-        @Override
-        default CompletionStage<?> publish(List<Event<T>> events) throws Exception {
-            store(events);
-            return CompletableFuture.completedStage(true);
-        }
     }
 
     /** Lets a lambda that returns nothing serve as a publisher. */
     static <T> Publisher<T> blocking(Blocking<T> publisher) {
-        return publisher;
+        Objects.requireNonNull(publisher, "publisher");
+        return events -> {
+            publisher.store(events);
+            return CompletableFuture.completedStage(true);
+        };
     }
 }

@@ -12,6 +12,7 @@ import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps commands out of the log until effects have begun, and while the group's effects exceed a limit. */
@@ -19,6 +20,7 @@ public final class Admission implements CommandGate {
     private final EffectState state;
     private final Activation activation;
     private final Limits limits;
+    private final Pacer pacer;
     private final EffectReport report;
     private final Clock clock;
     private final long keepKeysMillis;
@@ -31,6 +33,7 @@ public final class Admission implements CommandGate {
             EffectState state,
             Activation activation,
             Limits limits,
+            Pacer pacer,
             EffectReport report,
             Settings<?, ?, ?> settings,
             LogFormat format,
@@ -38,6 +41,7 @@ public final class Admission implements CommandGate {
         this.state = state;
         this.activation = activation;
         this.limits = limits;
+        this.pacer = pacer;
         this.report = report;
         this.clock = clock;
         keepKeysMillis = settings.keepKeys.toMillis();
@@ -47,22 +51,39 @@ public final class Admission implements CommandGate {
     }
 
     @Override
-    public void pass(byte[] data, Version needed, long deadlineNanos, Reply<?> reply, Runnable propose) {
+    public void pass(
+            byte[] data,
+            Version needed,
+            long deadlineNanos,
+            Reply<@Nullable Object> reply,
+            Consumer<Reply<@Nullable Object>> propose) {
         int bytes = data.length + Long.BYTES;
         if (bytes > maxProposalBytes) {
             reply.failed(Replies.failure(
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
-        } else if (!activation.isRelevant()) {
-            propose.run();
-        } else {
-            Limits.Part full = fullFor(data);
-            if (full == null) {
-                activation.beforeCommand(needed, deadlineNanos, reply, propose);
-            } else {
-                reply.failed(report.overloaded(full));
-            }
+        } else if (!activation.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
+            propose.accept(reply);
+        } else if (hasRoom(data, reply)) {
+            activation.beforeCommand(
+                    needed,
+                    deadlineNanos,
+                    reply,
+                    () -> pacer.submit(deadlineNanos, reply, turn -> {
+                        if (hasRoom(data, turn)) {
+                            propose.accept(turn);
+                        }
+                    }));
         }
+    }
+
+    /** Fails the reply if there is none. */
+    private boolean hasRoom(byte[] data, Reply<?> reply) {
+        Limits.Part full = fullFor(data);
+        if (full != null) {
+            reply.failed(report.overloaded(full));
+        }
+        return full == null;
     }
 
     /** A repetition adds nothing, and must get its result. A new key may take the place of one that has expired. */

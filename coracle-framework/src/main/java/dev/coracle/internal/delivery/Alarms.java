@@ -21,6 +21,7 @@ public final class Alarms {
 
     private final EffectState state;
     private final Limits limits;
+    private final Pacer pacer;
     private final Proposals proposals;
     private final LeaderWorker worker;
 
@@ -29,9 +30,10 @@ public final class Alarms {
 
     private boolean firing;
 
-    public Alarms(EffectState state, Limits limits, Proposals proposals, LeaderWorker worker) {
+    public Alarms(EffectState state, Limits limits, Pacer pacer, Proposals proposals, LeaderWorker worker) {
         this.state = state;
         this.limits = limits;
+        this.pacer = pacer;
         this.proposals = proposals;
         this.worker = worker;
     }
@@ -49,7 +51,7 @@ public final class Alarms {
             // On a host the limit may rise without any change in this group.
             ringIn(proposals.timing().electionNanos(), again);
         } else {
-            fire(Math.max(1, state.countDueTimers(nowMillis, MAX_IN_FLIGHT)), again);
+            fire(Math.max(1, state.countDueTimers(nowMillis, (int) Math.min(MAX_IN_FLIGHT, pacer.window()))), again);
         }
     }
 
@@ -85,8 +87,9 @@ public final class Alarms {
             failed.set(true);
             countDown.run();
         });
+        long deadlineNanos = proposals.timing().requestDeadlineNanos();
         for (int i = 0; i < count; i++) {
-            proposals.propose(new EffectEntry.Fire(), reply);
+            pacer.submit(deadlineNanos, reply, turn -> proposals.propose(new EffectEntry.Fire(), deadlineNanos, turn));
         }
     }
 }

@@ -102,7 +102,7 @@ final class Beginning {
                 applied -> release(Optional.empty()), failure -> release(Optional.of(certain(failure))));
         proposals.catchUp(deadlineNanos, Replies.onDone(end, index -> {
             if (isApplied()) {
-                end.done(null);
+                release(Optional.empty());
             } else {
                 versions.pass(deadlineNanos, end, () -> proposals.propose(entries.get(), deadlineNanos, end));
             }

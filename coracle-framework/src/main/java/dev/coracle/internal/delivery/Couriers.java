@@ -44,10 +44,7 @@ public final class Couriers implements Carrier {
                     new EffectEntry.Resolve(name, shards.getAsInt()),
                     Replies.onDone(reply, applied -> reply.done(Receipt.NONE)));
         } else {
-            reply.failed(Replies.refused(
-                    batch.origin().group().isEmpty()
-                            ? "only the groups of a RaftHost can send messages"
-                            : "the hosts have no such group; declare it"));
+            reply.failed(Replies.refused("the hosts have no such group; declare it"));
         }
     }
 

@@ -48,7 +48,7 @@ public final class EffectReport {
                         since(pending.oldest().timeMillis()),
                         pending.oldest().id(),
                         pending.newest(),
-                        problemOf(pending.address())))
+                        leads() && isLate(pending) ? reasonFor(pending) : problemOf(pending.address())))
                 .toList();
         return new EffectsStatus(
                 origin.active(),
@@ -71,7 +71,9 @@ public final class EffectReport {
     }
 
     private String problemOf(Address address) {
-        return leads() ? lanes.problemOf(address) : "";
+        String problem = leads() ? lanes.problemOf(address) : "";
+        // A lane learns of the release only at its next try.
+        return problem.equals(Publishers.HELD) && state.origin().publishingCluster() == clusterId ? "" : problem;
     }
 
     boolean hasGap(String group) {
@@ -118,15 +120,19 @@ public final class EffectReport {
                 > 0;
     }
 
-    private String describe(EffectState.Pending pending) {
+    private String reasonFor(EffectState.Pending pending) {
         String problem = problemOf(pending.address());
         if (problem.isEmpty()) {
             problem = pending.address().kind() == Address.Kind.TOPIC
                     ? "its publisher is slow, or hangs"
                     : "that group is slow";
         }
+        return problem;
+    }
+
+    private String describe(EffectState.Pending pending) {
         return nameOf(pending.address()) + " wait (" + pending.count() + ", the oldest for "
-                + since(pending.oldest().timeMillis()).toSeconds() + " s): " + problem;
+                + since(pending.oldest().timeMillis()).toSeconds() + " s): " + reasonFor(pending);
     }
 
     static String nameOf(Address address) {

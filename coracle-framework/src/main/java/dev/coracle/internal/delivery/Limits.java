@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heap that a group's backlog, timers and keys may each take. The leader enforces it before the log, so what is in flight may
- * exceed it. Thread-safe.
+ * The heap that a group's backlog, timers and keys may each take. The leader enforces it before the log, and the {@link Pacer}
+ * bounds what is in flight. Thread-safe.
  */
 public final class Limits implements AutoCloseable {
     /** What each part may always take on a host. It also spares small groups the lock of the host's budget. */
@@ -39,7 +39,7 @@ public final class Limits implements AutoCloseable {
             return size.applyAsLong(state.sizes());
         }
 
-        private long limitBytes() {
+        long limitBytes() {
             if (givenBytes > 0) {
                 return givenBytes;
             }
@@ -61,7 +61,11 @@ public final class Limits implements AutoCloseable {
         }
 
         String describe() {
-            return "its " + name + " take " + usedBytes() + " bytes, and " + setting + " is " + limitBytes();
+            String limit = givenBytes == 0 && share.isLimited()
+                    ? "its share of the host's memory for effects, which shrinks as other groups use theirs and which "
+                            + setting + " replaces,"
+                    : setting;
+            return "its " + name + " take " + usedBytes() + " bytes, and " + limit + " is " + limitBytes();
         }
 
         private void account() {

@@ -33,6 +33,7 @@ public final class MessageIntake<C> {
     private final EffectState state;
     private final Activation activation;
     private final Limits limits;
+    private final Pacer pacer;
     private final EffectReport report;
     private final Proposals proposals;
 
@@ -41,12 +42,14 @@ public final class MessageIntake<C> {
             EffectState state,
             Activation activation,
             Limits limits,
+            Pacer pacer,
             EffectReport report,
             Proposals proposals) {
         this.settings = settings;
         this.state = state;
         this.activation = activation;
         this.limits = limits;
+        this.pacer = pacer;
         this.report = report;
         this.proposals = proposals;
     }
@@ -55,14 +58,12 @@ public final class MessageIntake<C> {
     void take(Delivery delivery, long deadlineNanos, Reply<Receipt> reply) {
         // What this member has applied is committed, even if it is a new leader that lags.
         Receipt known = state.receiptFor(delivery.sender());
-        Limits.Part full = limits.full();
+        Limits.Part full = fullFor(delivery);
         if (settings.group.isEmpty()) {
             reply.failed(Replies.refused("only the groups of a RaftHost take messages"));
         } else if (activation.hasIdentity() && !delivery.messages().get(0).id().isAfter(known.last())) {
             reply.done(known);
-        } else if (full != null
-                && limits.fill() > delivery.fill()
-                && !delivery.senderName().equals(settings.group)) {
+        } else if (full != null) {
             reply.failed(report.overloaded(full));
         } else {
             try {
@@ -71,6 +72,15 @@ public final class MessageIntake<C> {
                 reply.failed(Replies.refused("a message cannot be read: " + e.getMessage()));
             }
         }
+    }
+
+    private Limits.@Nullable Part fullFor(Delivery delivery) {
+        Limits.Part full = limits.full();
+        return full != null
+                        && limits.fill() > delivery.fill()
+                        && !delivery.senderName().equals(settings.group)
+                ? full
+                : null;
     }
 
     private void checkAndPropose(Delivery delivery, long deadlineNanos, Reply<Receipt> reply)
@@ -98,8 +108,19 @@ public final class MessageIntake<C> {
             predecessor = item.id();
         }
         activation.beforeMessages(needed, deadlineNanos, reply, () -> {
-            Reply<@Nullable Object> collector = new Collector(entries.size(), reply);
-            entries.forEach(entry -> proposals.propose(entry, deadlineNanos, collector));
+            Collector collector = new Collector(entries.size(), reply);
+            entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
+                // No message counts after one that was left out.
+                Failure failure = collector.failure;
+                Limits.Part full = failure == null ? fullFor(delivery) : null;
+                if (failure != null) {
+                    turn.failed(failure);
+                } else if (full != null) {
+                    turn.failed(report.overloaded(full));
+                } else {
+                    proposals.propose(entry, deadlineNanos, turn);
+                }
+            }));
         });
     }
 

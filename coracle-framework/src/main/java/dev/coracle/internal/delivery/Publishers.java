@@ -27,6 +27,9 @@ import java.util.function.Function;
 
 /** Hands events to the application's publishers. */
 public final class Publishers implements Carrier {
+    static final String HELD =
+            "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
+
     private final Map<String, TopicPublisher<?>> publishers;
     private final Function<String, Executor> threads;
     private final long clusterId;
@@ -48,9 +51,7 @@ public final class Publishers implements Carrier {
         String topic = batch.address().name();
         TopicPublisher<?> publisher = publishers.get(topic);
         if (batch.origin().publishingCluster() != clusterId) {
-            reply.failed(
-                    Replies.refused("this cluster was restored or recovered, and publishes nothing until an operator"
-                            + " allows it with `cluster effects --release`"));
+            reply.failed(Replies.refused(HELD));
         } else if (publisher == null) {
             reply.failed(Replies.refused("the leader has no " + setting + " for this topic"));
         } else {

@@ -271,6 +271,6 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         }
         hasHistory = true;
         requireFittingMachine();
-        state.changed();
+        state.replaced();
     }
 }

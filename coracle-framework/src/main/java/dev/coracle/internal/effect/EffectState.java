@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,17 +64,31 @@ public final class EffectState {
     volatile boolean used;
 
     private volatile Sizes sizes = Sizes.NONE;
-    private Runnable onChange = () -> {};
+    private LongConsumer onChange = growthBytes -> {};
 
-    /** Sets who is told of each change, on the applier thread. Called before the applier runs. */
-    public void onChange(Runnable listener) {
+    /** Sets who is told of each change, and of the bytes that it has added, on the applier thread. Called before the applier runs. */
+    public void onChange(LongConsumer listener) {
         onChange = listener;
     }
 
     /** Called after a change, without the lock. */
     void changed() {
-        sizes = new Sizes(outboxes.bytes(), timers.bytes(), keys.bytes());
-        onChange.run();
+        Sizes before = sizes;
+        Sizes after = measure();
+        sizes = after;
+        onChange.accept(Math.max(0, after.backlog - before.backlog)
+                + Math.max(0, after.timers - before.timers)
+                + Math.max(0, after.keys - before.keys));
+    }
+
+    /** The same after a snapshot, whose effects no single command has added. */
+    void replaced() {
+        sizes = measure();
+        onChange.accept(0);
+    }
+
+    private Sizes measure() {
+        return new Sizes(outboxes.bytes(), timers.bytes(), keys.bytes());
     }
 
     public boolean isUsed() {

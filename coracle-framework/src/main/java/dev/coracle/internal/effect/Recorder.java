@@ -6,6 +6,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,7 +18,10 @@ final class Recorder<C> implements Effects<C> {
     /** Begins the names of the application's timers, which may be empty. */
     private static final String OF_COMMAND = "c";
 
-    /** Begins the names of the timers that return a message which was too large to be sent. */
+    /** The same for a name with half a surrogate pair, which UTF-8 would confuse with others. */
+    private static final String OF_MALFORMED_NAME = "m";
+
+    /** Begins the names of the timers that return a message which cannot be sent. */
     static final String OF_RETURN = "r";
 
     private final EffectState state;
@@ -69,14 +73,23 @@ final class Recorder<C> implements Effects<C> {
     }
 
     private static String timerName(String name) {
-        return OF_COMMAND + Item.nameOf(name.getBytes(StandardCharsets.UTF_8));
+        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+        if (new String(bytes, StandardCharsets.UTF_8).equals(name)) {
+            return OF_COMMAND + Item.nameOf(bytes);
+        }
+        ByteBuffer chars = ByteBuffer.allocate(Character.BYTES * name.length());
+        chars.asCharBuffer().put(name);
+        return OF_MALFORMED_NAME + Item.nameOf(chars.array());
     }
 
     @Override
     public <T> void send(Recipient<T> recipient, T command) {
         byte[] bytes = recipient.commands().encode(command);
-        if (bytes.length > MAX_MESSAGE_BYTES) {
-            String reason = "message: " + bytes.length + " bytes, must not exceed " + MAX_MESSAGE_BYTES;
+        boolean isAlone = state.origin.group().isEmpty();
+        if (isAlone || bytes.length > MAX_MESSAGE_BYTES) {
+            String reason = isAlone
+                    ? "only the groups of a RaftHost can send messages"
+                    : "message: " + bytes.length + " bytes, must not exceed " + MAX_MESSAGE_BYTES;
             Item timer = item(
                     now().toEpochMilli(),
                     OF_RETURN + nextId(),

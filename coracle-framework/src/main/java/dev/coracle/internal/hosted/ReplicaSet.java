@@ -12,8 +12,8 @@ import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.node.StorageException;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
@@ -33,7 +33,7 @@ public final class ReplicaSet {
     private final Function<GroupRow, @Nullable GroupPlan> undeclared;
 
     /** By name. Changed while synchronized. */
-    private final SortedMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
 
     /** Guarded by this. */
     private boolean closed;

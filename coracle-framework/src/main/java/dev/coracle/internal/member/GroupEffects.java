@@ -15,6 +15,7 @@ import dev.coracle.internal.delivery.LeaderWork;
 import dev.coracle.internal.delivery.LeaderWorker;
 import dev.coracle.internal.delivery.Limits;
 import dev.coracle.internal.delivery.MessageIntake;
+import dev.coracle.internal.delivery.Pacer;
 import dev.coracle.internal.delivery.Proposals;
 import dev.coracle.internal.delivery.Publishers;
 import dev.coracle.internal.effect.EffectRules;
@@ -53,6 +54,8 @@ public final class GroupEffects implements AutoCloseable {
         // A host runs the workers of this name where the application cannot block them.
         worker = new LeaderWorker(() -> resources.threads.worker(
                 "coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
+        Pacer pacer = new Pacer(limits, resources.timing, worker);
+
         Activation activation =
                 new Activation(rules, settings, identity, proposals, resources.timer, gate, context.versions());
         Lanes lanes = new Lanes(
@@ -62,14 +65,23 @@ public final class GroupEffects implements AutoCloseable {
                 proposals,
                 worker,
                 resources.log);
-        work = new LeaderWork(activation, lanes, new Alarms(state, limits, proposals, worker), proposals, worker);
+        work = new LeaderWork(
+                activation, lanes, new Alarms(state, limits, pacer, proposals, worker), proposals, worker);
         report = new EffectReport(state, limits, lanes, proposals, identity.clusterId());
         clocks = new ClockCheck(state, proposals, view::members, context.caller(), worker);
         admission = new Admission(
-                state, activation, limits, report, settings, context.dialect().format(), resources.timing.clock());
-        intake = new MessageIntake<>(settings, state, activation, limits, report, proposals);
+                state,
+                activation,
+                limits,
+                pacer,
+                report,
+                settings,
+                context.dialect().format(),
+                resources.timing.clock());
+        intake = new MessageIntake<>(settings, state, activation, limits, pacer, report, proposals);
         control = new Control(state, report, proposals, work, identity.clusterId());
-        state.onChange(() -> {
+        state.onChange(growthBytes -> {
+            pacer.onGrowth(growthBytes);
             limits.account();
             if (state.sizes().backlog() + state.sizes().timers() > 0) {
                 work.wake();

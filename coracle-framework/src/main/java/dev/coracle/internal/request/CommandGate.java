@@ -2,16 +2,23 @@ package dev.coracle.internal.request;
 
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Reply;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Decides on the leader whether a command from outside its group may enter the log. Thread-safe, and never blocks. */
 public interface CommandGate {
     /**
-     * Runs {@code propose}, or fails {@code reply} with a certain outcome.
+     * Runs {@code propose} with the reply for the proposal, or fails {@code reply} with a certain outcome.
      *
      * @param data the command in its envelope
      * @param needed the version that the command needs, which the cluster requires already
      */
-    void pass(byte[] data, Version needed, long deadlineNanos, Reply<?> reply, Runnable propose);
+    void pass(
+            byte[] data,
+            Version needed,
+            long deadlineNanos,
+            Reply<@Nullable Object> reply,
+            Consumer<Reply<@Nullable Object>> propose);
 
     /** The data of the entry for a command that is logged at a time. A key gets its expiry here. */
     byte[] entryOf(byte[] data, long nowMillis);

@@ -39,13 +39,13 @@ public record TaskContext(
 
     /** Proposes a command in its envelope, if the {@link CommandGate} lets it pass. */
     public void propose(byte[] data, Version needed, long deadlineNanos, Reply<@Nullable Object> reply) {
-        commands.pass(data, needed, deadlineNanos, reply, () -> {
+        commands.pass(data, needed, deadlineNanos, reply, admitted -> {
             long nowMillis = clock.timeMillis();
             node.propose(
                     commands.entryOf(data, nowMillis),
                     replica.format().commandContext(nowMillis),
                     deadlineNanos,
-                    reply);
+                    admitted);
         });
     }
 

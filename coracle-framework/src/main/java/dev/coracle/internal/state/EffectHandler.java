@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public interface EffectHandler<C, R extends @Nullable Object> {
     /** The replica's way to the application, which heeds skipped entries and records what is thrown. */
     interface Commands<R extends @Nullable Object> {
-        /** @throws CommandRefusedException if the command is refused or skipped */
+        /** Applies a command, or throws a {@link CommandRefusedException} if it is refused or skipped. */
         R apply(EntryInfo entry, byte[] command);
 
         /**
@@ -35,7 +35,7 @@ public interface EffectHandler<C, R extends @Nullable Object> {
     /** Sets the term of the entry that follows. */
     void onEntry(long term);
 
-    /** @throws MismatchException if the machine must not get a command here */
+    /** Throws a {@link MismatchException} if the machine must not get a command here. */
     void beforeCommand();
 
     /** Gives a command to the machine, and keeps its effects if it returns. */
@@ -51,6 +51,6 @@ public interface EffectHandler<C, R extends @Nullable Object> {
     /** Returns null if the group has never used effects. The result writes {@link Pieces}, and need not be closed. */
     StateMachine.@Nullable PinnedState pin();
 
-    /** @param data null if the snapshot has no effects */
+    /** Replaces the effects by those of a snapshot; {@code data} is null if it has none. */
     void restore(@Nullable InputStream data) throws IOException;
 }

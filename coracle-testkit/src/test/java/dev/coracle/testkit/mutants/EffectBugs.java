@@ -70,8 +70,8 @@ final class EffectBugs {
                     "a full group takes commands",
                     "EFFECTS_BOUNDED",
                     "internal/delivery/Admission.java",
-                    "if (full == null) {",
-                    "if (true) {"),
+                    "Limits.Part full = fullFor(data);",
+                    "Limits.Part full = data.length > 0 ? null : fullFor(data);"),
             new Mutant(
                     "a full group takes no messages",
                     "EFFECTS_COMPLETE",

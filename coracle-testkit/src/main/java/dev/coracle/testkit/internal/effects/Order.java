@@ -19,7 +19,7 @@ public record Order(Kind kind, int subject, int sequence, int hops, int seed) {
         WORK,
         /** From a client. It has effects and is then refused, so none of them may count. */
         DOOMED,
-        /** From a client. It sends many messages to the next group, which go round. */
+        /** From a client. It sends as many messages as its sequence says to the next group, which go round. */
         FLOOD,
         /** From a client. It emits one event. */
         EVENT,

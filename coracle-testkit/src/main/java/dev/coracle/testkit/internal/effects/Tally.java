@@ -39,7 +39,6 @@ public class Tally implements StateMachine<Order, Long> {
     private static final int TIMER_NAMES = 6;
 
     private static final int MAX_DELAY_MILLIS = 1_500;
-    private static final int FLOOD_MESSAGES = 40;
 
     /**
      * An event.
@@ -177,7 +176,7 @@ public class Tally implements StateMachine<Order, Long> {
         if (order.kind() == Order.Kind.EVENT) {
             emit(effects);
         } else if (order.kind() == Order.Kind.FLOOD || order.kind() == Order.Kind.RELAY) {
-            for (int left = hops < 0 ? 0 : order.kind() == Order.Kind.FLOOD ? FLOOD_MESSAGES : 1; left > 0; left--) {
+            for (int left = hops < 0 ? 0 : order.kind() == Order.Kind.FLOOD ? order.sequence() : 1; left > 0; left--) {
                 effects.send(
                         rules.layout.recipient(following),
                         new Order(Order.Kind.RELAY, group, next("sent " + following), hops, 0));

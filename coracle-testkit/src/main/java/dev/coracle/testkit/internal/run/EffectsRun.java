@@ -45,6 +45,9 @@ public final class EffectsRun implements SeedRun {
     /** About twenty effects. */
     private static final long TIGHT_BYTES = 3_000;
 
+    private static final int FLOOD_MESSAGES = 40;
+    private static final int RELAY_HOPS = 60;
+
     /** These need the application of a {@link WorkloadRun}. */
     private static final Set<Fault> APPLICATION_FAULTS =
             EnumSet.of(Fault.APPLICATION_THROWS, Fault.THROWING_COMMAND, Fault.MIXED_VERSIONS);
@@ -256,15 +259,28 @@ public final class EffectsRun implements SeedRun {
         }
         receiver.setDown(false);
         settle();
-        for (int group = 0; group < layout.shards(); group++) {
-            var unused = load.propose(
-                    Math.max(0, shape.groups().get(group).leader()), group, new Order(Order.Kind.FLOOD, 0, 0, 3, 0));
-        }
+        flood(FLOOD_MESSAGES, 3);
         settle();
     }
 
+    /** Makes each shard send messages, which are passed on so many times. */
+    private void flood(int messages, int hops) {
+        for (int group = 0; group < layout.shards(); group++) {
+            var unused = load.propose(
+                    Math.max(0, shape.groups().get(group).leader()),
+                    group,
+                    new Order(Order.Kind.FLOOD, 0, messages, hops, 0));
+        }
+    }
+
+    /** A backup can only be inconsistent if messages move while it is cut. */
+    private void runLoadWithRelays() {
+        flood(1, RELAY_HOPS);
+        runLoad(Duration.ofMillis(250));
+    }
+
     private void restore() {
-        boolean released = shape.restoreOlderState(operator, () -> runLoad(Duration.ofMillis(250)), random.split());
+        boolean released = shape.restoreOlderState(operator, this::runLoadWithRelays, random.split());
         shape.discardClients();
         load.forgetKeys();
         receiver.onRestore();

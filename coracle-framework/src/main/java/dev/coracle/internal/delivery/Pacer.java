@@ -1,0 +1,182 @@
+package dev.coracle.internal.delivery;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the entries that a leader has proposed and not yet applied. Their effects are unknown until then, so a burst of small
+ * commands would pass the {@link Limits} and then fill the heap of every member. The others wait in their order, and check the limits
+ * when their turn comes. Their number is bounded by their callers' budgets. Thread-safe.
+ */
+public final class Pacer {
+    /** By the recent growth, the entries in flight may add this part of a limit. */
+    private static final int PARTS_OF_LIMIT = 4;
+    /** What each entry is taken to add even after a long time without effects, unless that leaves fewer than the next number. */
+    private static final long SURPRISE_BYTES = 16 << 10;
+
+    private static final int MIN_WINDOW_OF_SMALL_ENTRIES = 32;
+    private static final int FIRST_WINDOW = 4;
+    /** Each applied entry lowers the estimate of the growth by this part. */
+    private static final int DECAY = 256;
+
+    private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
+
+    private final Limits limits;
+    private final Timing timing;
+    private final LeaderWorker worker;
+
+    // Guarded by this.
+    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private int inFlight;
+    /** Lets the window open gradually while nothing is known about the growth. */
+    private long applied;
+
+    /** The most that a recent entry has added to the effects. */
+    private double growthBytes;
+
+    /** Whether a thread is running steps. Only one does, which keeps their order. */
+    private boolean draining;
+
+    private boolean expiryIsDue;
+
+    private volatile boolean used;
+
+    public Pacer(Limits limits, Timing timing, LeaderWorker worker) {
+        this.limits = limits;
+        this.timing = timing;
+        this.worker = worker;
+    }
+
+    /** Once this is true, a command that goes past the pacer could overtake another. */
+    boolean isUsed() {
+        return used;
+    }
+
+    /** Takes what a command or a key has just added to the effects. */
+    public synchronized void onGrowth(long bytes) {
+        growthBytes = Math.max(growthBytes, (double) bytes);
+    }
+
+    /** How many entries may be in flight; at least 1. */
+    synchronized long window() {
+        long limitBytes = limits.backlog.limitBytes();
+        long byGrowth = (long) (limitBytes / (PARTS_OF_LIMIT * Math.max(1, growthBytes)));
+        long bySurprise = Math.max(MIN_WINDOW_OF_SMALL_ENTRIES, limitBytes / SURPRISE_BYTES);
+        return Math.max(1, Math.min(Math.min(byGrowth, bySurprise), FIRST_WINDOW + applied));
+    }
+
+    /** Runs {@code step} when there is room for an entry. The step must end the reply that it gets, which ends {@code reply}. */
+    void submit(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {
+        synchronized (this) {
+            used = true;
+            waiting.add(new Waiting(deadlineNanos, reply, step));
+            if (draining) {
+                return;
+            }
+            draining = true;
+        }
+        drain();
+    }
+
+    private void drain() {
+        for (Waiting next = takeNext(); next != null; next = takeNext()) {
+            Turn turn = new Turn(next.reply);
+            try {
+                next.step.accept(turn);
+            } catch (RuntimeException | Error e) {
+                // It may be another caller's step, and those behind it must go on.
+                turn.failed(Replies.failure(Failure.Kind.UNKNOWN, "proposing has failed with " + e));
+            }
+        }
+    }
+
+    private synchronized @Nullable Waiting takeNext() {
+        if (!waiting.isEmpty() && inFlight < window()) {
+            inFlight++;
+            return waiting.remove();
+        }
+        draining = false;
+        expireLater();
+        return null;
+    }
+
+    private void expireLater() {
+        if (!waiting.isEmpty() && !expiryIsDue) {
+            expiryIsDue = true;
+            worker.schedule(this::expire, timing.tickNanos());
+        }
+    }
+
+    private void expire() {
+        List<Waiting> late = new ArrayList<>();
+        synchronized (this) {
+            long nowNanos = timing.nanoTime();
+            waiting.removeIf(request -> request.deadlineNanos - nowNanos <= 0 && late.add(request));
+            expiryIsDue = false;
+            expireLater();
+        }
+        Failure failure = Replies.failure(
+                Failure.Kind.OVERLOADED,
+                "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
+        late.forEach(request -> request.reply.failed(failure));
+    }
+
+    /** Frees its place in the window when it ends. */
+    private final class Turn implements Reply<@Nullable Object> {
+        private final Reply<@Nullable Object> reply;
+
+        /** Guarded by the pacer. */
+        private boolean ended;
+
+        Turn(Reply<@Nullable Object> reply) {
+            this.reply = reply;
+        }
+
+        @Override
+        public void done(@Nullable Object result) {
+            end(true, () -> reply.done(result));
+        }
+
+        @Override
+        public void done(@Nullable Object result, long index) {
+            end(true, () -> reply.done(result, index));
+        }
+
+        @Override
+        public void failed(Failure failure) {
+            end(false, () -> reply.failed(failure));
+        }
+
+        private void end(boolean isApplied, Runnable answer) {
+            boolean drains;
+            synchronized (Pacer.this) {
+                if (ended) {
+                    return;
+                }
+                ended = true;
+                inFlight--;
+                if (isApplied) {
+                    applied++;
+                    growthBytes -= growthBytes / DECAY;
+                }
+                drains = !draining && !waiting.isEmpty();
+                draining |= drains;
+            }
+            try {
+                answer.run();
+            } finally {
+                if (drains) {
+                    drain();
+                }
+            }
+        }
+    }
+}
