@@ -1,6 +1,8 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.GuardedObserver;

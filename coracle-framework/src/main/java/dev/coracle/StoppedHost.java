@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.HostBackup;

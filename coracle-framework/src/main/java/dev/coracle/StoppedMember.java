@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.RestoredLog;

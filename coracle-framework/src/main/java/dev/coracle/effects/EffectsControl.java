@@ -1,11 +1,12 @@
 package dev.coracle.effects;
 
+import dev.coracle.RaftException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator can do about the effects of one group. Each request goes to its leader, may be repeated, and fails with a {@link
- * RaftException}.
+ * What an operator can do about the effects of one group. Each request goes to its leader, may be repeated, and fails with a
+ * {@link RaftException}.
  */
 public interface EffectsControl {
     /** Asks what is pending, and why. */

@@ -88,7 +88,7 @@ public final class Pacer {
 
     private void drain() {
         for (Waiting next = takeNext(); next != null; next = takeNext()) {
-            Turn turn = new Turn(next.reply);
+            Reply<@Nullable Object> turn = new Turn<@Nullable Object>(next.reply);
             try {
                 next.step.accept(turn);
             } catch (RuntimeException | Error e) {
@@ -130,23 +130,23 @@ public final class Pacer {
     }
 
     /** Frees its place in the window when it ends. */
-    private final class Turn implements Reply<@Nullable Object> {
-        private final Reply<@Nullable Object> reply;
+    private final class Turn<T extends @Nullable Object> implements Reply<T> {
+        private final Reply<T> reply;
 
         /** Guarded by the pacer. */
         private boolean ended;
 
-        Turn(Reply<@Nullable Object> reply) {
+        Turn(Reply<T> reply) {
             this.reply = reply;
         }
 
         @Override
-        public void done(@Nullable Object result) {
+        public void done(T result) {
             end(true, () -> reply.done(result));
         }
 
         @Override
-        public void done(@Nullable Object result, long index) {
+        public void done(T result, long index) {
             end(true, () -> reply.done(result, index));
         }
 
