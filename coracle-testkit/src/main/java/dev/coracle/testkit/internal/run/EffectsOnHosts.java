@@ -162,15 +162,23 @@ final class EffectsOnHosts implements EffectsShape {
         for (int tries = 0; backup == null || backingUp; tries++) {
             RunSteps.require(Invariant.BACKUP_COMPLETE, tries < 200, "healthy hosts write no backup: " + cluster);
             if (backup == null) {
-                processes.after(
-                        Duration.ofNanos(Timing.ELECTION_NANOS / 4), () -> backUp(random.nextInt(processes.hosts())));
+                processes.after(Duration.ofNanos(Timing.ELECTION_NANOS / 4), () -> backUpOverSlowLink(random));
             }
             meanwhile.run();
         }
+        processes.network().recover();
         boolean publishing = random.nextInt(3) == 0;
         StoppedHost.Source source = StoppedHost.Source.host(new ByteArrayInputStream(backup));
         new HostScenarios(cluster, operator, name -> type(0), random)
                 .replaceByOlderState(publishing ? source.publishing() : source);
         return publishing;
+    }
+
+    /** The groups that one host leads then get their snapshots and marks later than the others. */
+    private void backUpOverSlowLink(SplittableRandom random) {
+        int host = random.nextInt(processes.hosts());
+        int other = Math.max(0, groups.get(random.nextInt(layout.shards())).leader());
+        processes.network().slowDown(processes.address(host), processes.address(other), Timing.ELECTION_NANOS / 4);
+        backUp(host);
     }
 }

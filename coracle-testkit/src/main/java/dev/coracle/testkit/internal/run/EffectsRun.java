@@ -220,6 +220,11 @@ public final class EffectsRun implements SeedRun {
             }
             tallies.add((Tally) machine.machine());
             EffectsStatus status = leader.effectsStatus();
+            RunSteps.require(
+                    Invariant.MESSAGES_APPLY_ONCE,
+                    status.backlogs().stream()
+                            .noneMatch(backlog -> backlog.problem().contains("--accept-gap")),
+                    "two groups disagree about their messages: " + status);
             if (!status.backlogs().isEmpty()
                     || status.timers() > 0
                     || (!status.active() && tallies.size() <= layout.active())) {
