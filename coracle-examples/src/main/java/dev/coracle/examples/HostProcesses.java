@@ -17,8 +17,11 @@ public final class HostProcesses implements AutoCloseable {
     private final List<String> addresses;
     private final Map<String, Process> processes = new HashMap<>();
 
-    /** Picks the ports. The data and the logs will be in {@code folder}. */
-    /** @param program takes its directory, its address, and the addresses of all three */
+    /**
+     * Picks the ports. The data and the logs will be in {@code folder}.
+     *
+     * @param program takes its directory, its address, and the addresses of all three
+     */
     public HostProcesses(Path folder, Class<?> program) throws IOException {
         this.folder = folder;
         this.program = program;
@@ -33,6 +36,7 @@ public final class HostProcesses implements AutoCloseable {
         }
     }
 
+    /** The addresses of the three hosts. */
     public List<String> addresses() {
         return addresses;
     }

@@ -27,7 +27,11 @@ public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Lo
     public record Transfer(String from, String to, long cents) implements Request {}
 
     /** The second half of a transfer, or its refund. */
-    public record Credit(String account, long cents, String from) implements Request {}
+    public record Credit(String account, long cents, String from) implements Request {
+        Credit refund() {
+            return new Credit(/* account= */ from, cents, /* from= */ account);
+        }
+    }
 
     /** Takes money off an account until the hold expires. */
     public record Hold(String account, long cents, Duration duration) implements Request {}
@@ -47,9 +51,11 @@ public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Lo
     /** The state. */
     public record Books(Map<String, Account> accounts) {}
 
+    /** The type of the shards. */
     public static final GroupType<Request, Long, Accounts> TYPE =
             GroupType.of("accounts", group -> new Accounts(), Codec.records(Request.class), Codec.int64());
 
+    /** The topic of the bookings. */
     public static final Topic<Booked> BOOKINGS = Topic.of("bookings", Codec.records(Booked.class));
 
     static final Recipient<Request> SHARDS = TYPE.recipient("accounts");
@@ -79,9 +85,7 @@ public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Lo
     /** Money for an account that does not exist goes back. */
     @Override
     public Optional<Request> onReturned(Returned message) {
-        return message.commandFor(SHARDS)
-                .map(Credit.class::cast)
-                .map(credit -> new Credit(credit.from, credit.cents, credit.account));
+        return message.commandFor(SHARDS).map(Credit.class::cast).map(Credit::refund);
     }
 
     private static Account find(Books books, String name) {

@@ -77,7 +77,7 @@ public class Tally implements StateMachine<Order, Long> {
         this.group = group;
     }
 
-    /** @param marksDisk whether the machine must tell a host that its group is on disk */
+    /** The machine of a group. With {@code marksDisk} it tells a host that its group is on disk. */
     public static Tally of(Rules rules, int group, boolean marksDisk) {
         return group >= rules.layout.active()
                 ? new Tally(rules, group)
