@@ -1,5 +1,6 @@
 package dev.coracle.race.effects;
 
+import dev.coracle.ClientSession;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
@@ -14,7 +15,6 @@ import dev.coracle.node.StorageException;
 import dev.coracle.race.FreePorts;
 import dev.coracle.race.Spread;
 import dev.coracle.race.TurnOptions;
-import io.aeron.cluster.service.ClientSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
