@@ -52,7 +52,9 @@ class HostBackupCallsTest {
             if (kind != CallKind.CATALOGUE && kind != CallKind.GROUP_BACKUP) {
                 return network.call(clusterId, address, kind, request, timeout);
             }
-            String key = kind + ":" + HEX.formatHex(request, 0, request.length - Long.BYTES);
+            // That host did not read what follows the time in a request for the catalogue.
+            String key = kind + ":"
+                    + (kind == CallKind.CATALOGUE ? "" : HEX.formatHex(request, 0, request.length - Long.BYTES));
             assertThat(REPLIES).containsKey(key);
             return CompletableFuture.completedFuture(HEX.parseHex(REPLIES.get(key)));
         }

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.effects.Once;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.Method;
@@ -71,6 +72,8 @@ class WaitsInApplyTest {
 
     /** The methods of {@link Raft} and {@link ClientSession} that need the applier, by name and number of parameters. */
     private final Map<String, Request> refused = Map.ofEntries(
+            entry("Raft.propose/2 with a key", () -> raft.propose("x", Once.key("k"))),
+            entry("Raft.propose/3 with a key", () -> raft.propose("x", Once.key("k"), PATIENCE)),
             entry("Raft.propose/1", () -> raft.propose("x")),
             entry("Raft.propose/2", () -> raft.propose("x", PATIENCE)),
             entry("Raft.proposeWithIndex/1", () -> raft.proposeWithIndex("x")),
@@ -90,6 +93,8 @@ class WaitsInApplyTest {
             entry("Raft.leave/0", () -> raft.leave()),
             entry("Raft.remove/1", () -> raft.remove(9)),
             entry("Raft.change/1", () -> raft.change(MemberChanges.none().promote(9))),
+            entry("ClientSession.propose/2 with a key", () -> session.propose("x", Once.key("k"))),
+            entry("ClientSession.propose/3 with a key", () -> session.propose("x", Once.key("k"), PATIENCE)),
             entry("ClientSession.propose/1", () -> session.propose("x")),
             entry("ClientSession.propose/2", () -> session.propose("x", PATIENCE)),
             entry("ClientSession.close/0", () -> session.close()));
@@ -178,6 +183,8 @@ class WaitsInApplyTest {
                 ClusterClient own = ClusterClient.open(List.of(raft.raftAddress()))) {
             Map<String, Request> requests = Map.ofEntries(
                     entry("RaftClient.checkAdministrator/0", client::checkAdministrator),
+                    entry("RaftClient.propose/2 with a key", () -> client.propose("x", Once.key("k"))),
+                    entry("RaftClient.propose/3 with a key", () -> client.propose("x", Once.key("k"), PATIENCE)),
                     entry("RaftClient.propose/1", () -> client.propose("x")),
                     entry("RaftClient.propose/2", () -> client.propose("x", PATIENCE)),
                     entry("RaftClient.query/1", () -> client.query("x")),
@@ -262,7 +269,8 @@ class WaitsInApplyTest {
                 .filter(method -> Future.class.isAssignableFrom(method.getReturnType())
                         || CompletionStage.class.isAssignableFrom(method.getReturnType()))
                 .map(method -> method.getDeclaringClass().getSimpleName() + "." + method.getName() + "/"
-                        + method.getParameterCount())
+                        + method.getParameterCount()
+                        + (List.of(method.getParameterTypes()).contains(Once.class) ? " with a key" : ""))
                 .toList();
     }
 

@@ -2,8 +2,12 @@ package dev.coracle.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.Codec;
 import dev.coracle.Member;
+import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.effects.Topic;
 import dev.coracle.junit.StoreExtension;
 import dev.coracle.store.Store;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -34,7 +38,33 @@ class MetricsReferenceTest {
         new StoreMetrics(store).bindTo(registry);
         observer.onMembersChanged(List.of(Member.voter(2, "127.0.0.1:2")));
 
-        assertThat(documented(page()[0])).containsExactlyInAnyOrderElementsOf(registered(registry.scrape()));
+        assertThat(documented(page()[0]))
+                .filteredOn(row -> !row.endsWith(" topic"))
+                .containsExactlyInAnyOrderElementsOf(registered(registry.scrape()));
+    }
+
+    @Test
+    void theMetersOfATopicAppearWhenItsEventsWait(@TempDir Path directory) throws Exception {
+        Topic<Long> topic = Topic.of("numbers", Codec.int64());
+        var machine = new ActiveValueStateMachine<Long, Long, Long>(0L, Codec.int64(), (value, number, effects) -> {
+            effects.emit(topic, number);
+            return new ActiveValueStateMachine.Next<>(number, number);
+        }) {};
+        try (var raft = Raft.builder(machine, Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory)
+                .start()) {
+            raft.propose(1L).join();
+            PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+            new RaftMetrics(raft, new MemberObserver()).bindTo(registry);
+            assertThat(registry.scrape()).isNotEmpty();
+
+            assertThat(registry.scrape()).contains("coracle_effects_events{topic=\"numbers\"} 1");
+            assertThat(registered(registry.scrape()))
+                    .containsAll(documented(page()[0]).stream()
+                            .filter(row -> row.endsWith(" topic"))
+                            .toList());
+        }
     }
 
     @Test
@@ -44,6 +74,7 @@ class MetricsReferenceTest {
         try (RaftHost host = HostMonitoringTest.start(directory, observer)) {
             new RaftMetrics(host, observer).bindTo(registry);
             List<String> registered = new ArrayList<>(registered(registry.scrape()));
+            registered.replaceAll(row -> row.startsWith("coracle_effects_") ? row.replace(" type", " ") : row);
             registered.removeAll(documented(page()[0]));
             assertThat(documented(page()[1])).containsExactlyInAnyOrderElementsOf(registered);
         }

@@ -195,8 +195,10 @@ class RaftMetricsTest {
         expressions.forEach(expression -> METRIC.matcher(expression)
                 .results()
                 .forEach(found -> asked.add(found.group().replaceFirst("_(bucket|sum)$", ""))));
-        // Other tests look for those of the store and of hosts.
-        asked.removeIf(name -> name.startsWith("coracle_store_") || name.startsWith("coracle_groups"));
+        // Other tests look for those of the store, of hosts and of topics.
+        asked.removeIf(name -> name.startsWith("coracle_store_")
+                || name.startsWith("coracle_groups")
+                || name.startsWith("coracle_effects_events"));
         assertThat(asked).hasSizeGreaterThan(20);
         assertThat(scrape(cluster.any()).names()).containsAll(asked);
     }

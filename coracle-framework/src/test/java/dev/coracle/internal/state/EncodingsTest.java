@@ -108,7 +108,7 @@ class EncodingsTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         new SnapshotHead(table(), Sessions.none(), HashChain.Point.BEGIN).write(out);
         byte[] bytes = out.toByteArray();
-        bytes[11] = 4;
+        bytes[11] = 6;
         assertThatThrownBy(() -> SnapshotHead.read(new ByteArrayInputStream(bytes)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("update this node");
@@ -158,9 +158,9 @@ class EncodingsTest {
 
     @Test
     void anUnknownEnvelopeSaysWhatToDo() {
-        assertThatThrownBy(() -> Envelope.decode(new byte[] {4, 1, 1}))
+        assertThatThrownBy(() -> Envelope.decode(new byte[] {5, 1, 1}))
                 .isInstanceOf(MalformedException.class)
-                .hasMessageContaining("kind: 4 is not known here")
+                .hasMessageContaining("kind: 5 is not known here")
                 .hasMessageContaining("update this node");
     }
 
