@@ -132,10 +132,7 @@ class EffectsInProcessesTest {
 
     private List<String> addresses;
     private final Map<String, Process> processes = new HashMap<>();
-    private final RaftClient<Long, Long> client = RaftClient.builder(Codec.int64(), Codec.int64())
-            .addresses(addresses)
-            .requestTimeout(Duration.ofSeconds(60))
-            .open();
+    private RaftClient<Long, Long> client;
 
     private static Connection connect(Path folder) throws SQLException {
         return DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("database") + "?busy_timeout=30000");
@@ -151,8 +148,12 @@ class EffectsInProcessesTest {
     }
 
     @BeforeEach
-    void chooseAddresses() throws IOException {
+    void openClient() throws IOException {
         addresses = Ports.addresses(3);
+        client = RaftClient.builder(Codec.int64(), Codec.int64())
+                .addresses(addresses)
+                .requestTimeout(Duration.ofSeconds(60))
+                .open();
     }
 
     @AfterEach
