@@ -209,6 +209,7 @@ class RaftAutoConfigurationTest {
                 "callbackExecutor",
                 "storageObserver",
                 "listener",
+                "publisher",
                 "tls");
         Set<String> options = new TreeSet<>();
         for (Method method : RaftBuilder.class.getMethods()) {

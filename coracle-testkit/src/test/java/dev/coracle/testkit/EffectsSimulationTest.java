@@ -20,8 +20,7 @@ class EffectsSimulationTest {
             "Raft.effectsStatus/0",
             "RaftClient.propose/3",
             "ClientSession.propose/3",
-            "ClusterClient.effects/0",
-            "HostClient.effects/1");
+            "ClusterClient.effects/0");
 
     private static SeedReport run(long seed, Set<String> calls) {
         System.out.println("EffectsSimulationTest: seed " + seed);
@@ -45,6 +44,6 @@ class EffectsSimulationTest {
             var unused = run(seed, calls);
         }
 
-        assertThat(calls).containsAll(CALLS);
+        assertThat(calls).containsAll(CALLS).contains("HostClient.effects/1");
     }
 }

@@ -1,6 +1,8 @@
 package dev.coracle.testkit;
 
+import dev.coracle.effects.Once;
 import dev.coracle.testkit.internal.check.CallTracker;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,8 +19,13 @@ final class PublicCalls {
                 .flatMap(type -> Stream.of(type.getMethods())
                         .filter(method -> method.getDeclaringClass() != Object.class)
                         .filter(method -> !Modifier.isStatic(method.getModifiers()) && !method.isBridge())
-                        .map(method ->
-                                type.getSimpleName() + "." + method.getName() + "/" + method.getParameterCount()))
+                        .map(method -> type.getSimpleName() + "." + method.getName() + "/" + method.getParameterCount()
+                                + (isShortKeyed(method) ? " with a key" : "")))
                 .toList();
+    }
+
+    /** Tells it from the overload with a timeout. */
+    private static boolean isShortKeyed(Method method) {
+        return method.getParameterCount() == 2 && method.getParameterTypes()[1] == Once.class;
     }
 }

@@ -35,6 +35,11 @@ class SimulationTest {
     private static final Map<String, List<String>> REASONS = Map.of(
             "the simulation of effects makes it",
             EffectsSimulationTest.CALLS,
+            "only adds the default timeout",
+            List.of(
+                    "Raft.propose/2 with a key",
+                    "RaftClient.propose/2 with a key",
+                    "ClientSession.propose/2 with a key"),
             "returns what this process knows, and asks nobody",
             List.of(
                     "Raft.id/0",
