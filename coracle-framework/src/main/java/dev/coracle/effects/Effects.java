@@ -41,7 +41,8 @@ public interface Effects<C> {
 
     /**
      * Applies a command in another group of the same hosts exactly once, in the order of this group's messages to it. The result is
-     * dropped. If that group refuses the command, it is {@linkplain ActiveStateMachine#onReturned returned}.
+     * dropped. If that group refuses the command, or this one is a single {@code Raft},
+     * it is {@linkplain ActiveStateMachine#onReturned returned}.
      */
     <T> void send(Recipient<T> recipient, T command);
 

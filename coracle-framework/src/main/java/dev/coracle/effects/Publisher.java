@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Passes the events of a topic on to another system. The leader of a group calls it with one batch at a time, on a thread that
- * serves only this topic, so it may block. The groups of a host call it concurrently.
+ * serves only this topic, so it may block. Up to eight groups of a host call it at once, and the others wait.
  *
  * @param <T> the type of the topic
  */
