@@ -145,9 +145,18 @@ class FootprintTest {
             System.out.println(MEASURED + measured + " estimated " + estimate() + " " + what);
         }
 
+        /** Collects until that frees no more, since what a cleaner or a reference holds outlives one collection. */
         private static long usedBytes() {
-            System.gc();
-            return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+            long least = Long.MAX_VALUE;
+            while (true) {
+                System.gc();
+                long used = Runtime.getRuntime().totalMemory()
+                        - Runtime.getRuntime().freeMemory();
+                if (used >= least) {
+                    return least;
+                }
+                least = used;
+            }
         }
     }
 }
