@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Effects;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
@@ -129,6 +130,23 @@ class EffectsTest {
                         .filter(call -> !call.isCompletedExceptionally())
                         .map(CompletableFuture::join))
                 .isSorted();
+    }
+
+    @Test
+    void commandsThatTimeOutBehindAHangingApplyDoNotPileUp() throws Exception {
+        Hanging machine = new Hanging();
+        var raft = start(builder("a", machine).maxEffectBytes(400_000));
+        String command = "emit " + "x".repeat(50_000);
+        raft.propose(command).join();
+
+        var unused = raft.propose("hang");
+        for (int round = 0; round < 20; round++) {
+            assertThat(raft.propose(command, Duration.ofMillis(50))).failsWithin(Cluster.PATIENCE);
+        }
+        machine.released.complete(null);
+
+        raft.propose("emit afterwards").join();
+        assertThat(raft.effectsStatus().usage().get(0).usedBytes()).isLessThan(200_000L);
     }
 
     @Test
@@ -346,5 +364,17 @@ class EffectsTest {
                 .hasMessageContaining("has one already");
         assertThatThrownBy(() -> Once.key("")).hasMessageStartingWith("key: 0 bytes, must have 1 to 256");
         assertThatThrownBy(() -> Once.key("\ud800")).hasMessageContaining("surrogate");
+    }
+
+    private static final class Hanging extends Scripted {
+        final CompletableFuture<Void> released = new CompletableFuture<>();
+
+        @Override
+        public Long apply(String command, Effects<String> effects) {
+            if (command.equals("hang")) {
+                released.join();
+            }
+            return super.apply(command, effects);
+        }
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.delivery;
 
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.settings.Timing;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.ArrayDeque;
@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,15 +28,26 @@ public final class Pacer {
     /** Each applied entry lowers the estimate of the growth by this part. */
     private static final int DECAY = 256;
 
+    private static final Failure LATE = Replies.failure(
+            Failure.Kind.OVERLOADED,
+            "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
+
     private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
 
     private final Limits limits;
-    private final Timing timing;
+    private final Proposals proposals;
     private final LeaderWorker worker;
+    private final MemberLog log;
 
     // Guarded by this.
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int inFlight;
+
+    /** Those of {@link #inFlight} that have ended with an unknown outcome. Their entries may be applied later, so they still count. */
+    private int inDoubt;
+
+    private boolean barrierIsOpen;
+
     /** Lets the window open gradually while nothing is known about the growth. */
     private long applied;
 
@@ -49,10 +61,11 @@ public final class Pacer {
 
     private volatile boolean used;
 
-    public Pacer(Limits limits, Timing timing, LeaderWorker worker) {
+    public Pacer(Limits limits, Proposals proposals, LeaderWorker worker, MemberLog log) {
         this.limits = limits;
-        this.timing = timing;
+        this.proposals = proposals;
         this.worker = worker;
+        this.log = log;
     }
 
     /** Once this is true, a command that goes past the pacer could overtake another. */
@@ -93,9 +106,11 @@ public final class Pacer {
                 next.step.accept(turn);
             } catch (RuntimeException | Error e) {
                 // It may be another caller's step, and those behind it must go on.
+                log.error("proposing an entry has failed", e);
                 turn.failed(Replies.failure(Failure.Kind.UNKNOWN, "proposing has failed with " + e));
             }
         }
+        settleDoubts();
     }
 
     private synchronized @Nullable Waiting takeNext() {
@@ -108,28 +123,68 @@ public final class Pacer {
         return null;
     }
 
+    /** Logs a barrier if requests wait for the places of entries in doubt. */
+    private void settleDoubts() {
+        int covered;
+        synchronized (this) {
+            if (waiting.isEmpty() || inDoubt == 0 || barrierIsOpen) {
+                return;
+            }
+            barrierIsOpen = true;
+            covered = inDoubt;
+        }
+        proposals.barrier(Replies.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
+    }
+
+    /**
+     * Frees the places of the entries in doubt that came before a barrier, since each of them is now applied or lost. If the
+     * barrier was refused, as when this member no longer leads, the waiting requests get that answer too.
+     */
+    private void onBarrier(int covered, @Nullable Failure failure) {
+        boolean drains;
+        synchronized (this) {
+            barrierIsOpen = false;
+            inDoubt -= covered;
+            inFlight -= covered;
+            drains = !draining;
+            draining = true;
+        }
+        try {
+            if (failure != null && failure.certainty() != Failure.Certainty.UNKNOWN) {
+                failWaiting(request -> true, failure);
+            }
+        } finally {
+            if (drains) {
+                drain();
+            }
+        }
+    }
+
     private void expireLater() {
         if (!waiting.isEmpty() && !expiryIsDue) {
             expiryIsDue = true;
-            worker.schedule(this::expire, timing.tickNanos());
+            worker.schedule(this::expire, proposals.timing().tickNanos());
         }
     }
 
     private void expire() {
-        List<Waiting> late = new ArrayList<>();
+        long nowNanos = proposals.timing().nanoTime();
+        failWaiting(request -> request.deadlineNanos - nowNanos <= 0, LATE);
         synchronized (this) {
-            long nowNanos = timing.nanoTime();
-            waiting.removeIf(request -> request.deadlineNanos - nowNanos <= 0 && late.add(request));
             expiryIsDue = false;
             expireLater();
         }
-        Failure failure = Replies.failure(
-                Failure.Kind.OVERLOADED,
-                "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
-        late.forEach(request -> request.reply.failed(failure));
     }
 
-    /** Frees its place in the window when it ends. */
+    private void failWaiting(Predicate<Waiting> which, Failure failure) {
+        List<Waiting> failed = new ArrayList<>();
+        synchronized (this) {
+            waiting.removeIf(request -> which.test(request) && failed.add(request));
+        }
+        failed.forEach(request -> request.reply.failed(failure));
+    }
+
+    /** Frees its place in the window when it ends with a certain outcome. */
     private final class Turn<T extends @Nullable Object> implements Reply<T> {
         private final Reply<T> reply;
 
@@ -142,28 +197,32 @@ public final class Pacer {
 
         @Override
         public void done(T result) {
-            end(true, () -> reply.done(result));
+            end(null, () -> reply.done(result));
         }
 
         @Override
         public void done(T result, long index) {
-            end(true, () -> reply.done(result, index));
+            end(null, () -> reply.done(result, index));
         }
 
         @Override
         public void failed(Failure failure) {
-            end(false, () -> reply.failed(failure));
+            end(failure, () -> reply.failed(failure));
         }
 
-        private void end(boolean isApplied, Runnable answer) {
+        private void end(@Nullable Failure failure, Runnable answer) {
             boolean drains;
             synchronized (Pacer.this) {
                 if (ended) {
                     return;
                 }
                 ended = true;
-                inFlight--;
-                if (isApplied) {
+                if (failure != null && failure.certainty() == Failure.Certainty.UNKNOWN) {
+                    inDoubt++;
+                } else {
+                    inFlight--;
+                }
+                if (failure == null) {
                     applied++;
                     growthBytes -= growthBytes / DECAY;
                 }

@@ -27,6 +27,16 @@ public record Proposals(NodeSlot node, Timing timing) {
         }
     }
 
+    /** Logs an empty entry, and succeeds when this member has applied it. */
+    void barrier(Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.barrier(timing.requestDeadlineNanos(), reply);
+        }
+    }
+
     /** Succeeds when this member has applied all that was committed before the call. */
     void catchUp(long deadlineNanos, Reply<Long> reply) {
         RaftNode running = node.get();

@@ -54,7 +54,7 @@ public final class GroupEffects implements AutoCloseable {
         // A host runs the workers of this name where the application cannot block them.
         worker = new LeaderWorker(() -> resources.threads.worker(
                 "coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
-        Pacer pacer = new Pacer(limits, resources.timing, worker);
+        Pacer pacer = new Pacer(limits, proposals, worker, resources.log);
 
         Activation activation =
                 new Activation(rules, settings, identity, proposals, resources.timer, gate, context.versions());
