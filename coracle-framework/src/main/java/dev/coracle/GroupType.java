@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.Recipient;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
@@ -94,6 +95,22 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     /** The group or the set of shards of this type that has a name, as a recipient of messages. Call it after {@link #commandVersion}. */
     public Recipient<C> recipient(String name) {
         return new Recipient<>(name, name(), type.template().commands, type.template().commandVersion, -1);
+    }
+
+    /**
+     * How many hosts have a replica of each group. By default all have one. The hosts choose the places, and move replicas when
+     * hosts come and go. Groups that exist take a new number once all hosts have it. From the first use on, hosts of versions
+     * without this setting cannot join or return.
+     *
+     * @param value 1 to 32, usually 3. Groups have fewer while there are fewer hosts
+     */
+    public GroupType<C, R, S> replicas(int value) {
+        if (value < 1 || value > CatalogueState.MAX_HOSTS) {
+            throw new IllegalArgumentException("replicas: " + value + " must be from 1 to " + CatalogueState.MAX_HOSTS);
+        }
+        Settings<C, R, S> changed = type.template().copy();
+        changed.replicas = value;
+        return with(changed);
     }
 
     /** What the groups run, as {@link RaftBuilder#kind}. A group keeps the kind with which it was first declared. */
@@ -210,6 +227,10 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     private GroupType<C, R, S> with(Consumer<RaftBuilder<C, R, S>> change) {
         Settings<C, R, S> changed = type.template().copy();
         change.accept(new RaftBuilder<>(changed));
+        return with(changed);
+    }
+
+    private GroupType<C, R, S> with(Settings<C, R, S> changed) {
         return new GroupType<>(new TypeSettings<>(
                 name(), type.parts(), type.isService(), changed, type.listeners(), type.ownApplier()));
     }

@@ -10,6 +10,7 @@ import dev.coracle.internal.client.GroupAdministration;
 import dev.coracle.internal.client.GroupClients;
 import dev.coracle.internal.client.HostBackups;
 import dev.coracle.internal.client.OperatorCalls;
+import dev.coracle.internal.client.PlacementClient;
 import dev.coracle.internal.membership.RemoveLostTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.placement.RootRules;
@@ -152,6 +153,7 @@ public final class HostClient implements AutoCloseable {
     private final OperatorCalls calls;
     private final GroupClients groups;
     private final GroupAdministration administration;
+    private final PlacementClient placement;
     private final Supplier<Long> nonces;
     private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
 
@@ -169,6 +171,7 @@ public final class HostClient implements AutoCloseable {
         calls = new OperatorCalls(root.cluster(), caller, worker, root, timeout);
         groups = new GroupClients(root, worker, builder.maxPendingBytes, timeout);
         administration = new GroupAdministration(calls, groups, caller);
+        placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;
     }
 
@@ -220,7 +223,7 @@ public final class HostClient implements AutoCloseable {
         return calls.members();
     }
 
-    /** All groups, as any one host sees them. Fails with an {@link IOException} if none answers, or it refuses. */
+    /** The groups as any one host sees them, apart from those that run on other hosts only. Fails with an {@link IOException} if none answers, or it refuses. */
     public CompletableFuture<HostStatus> status() {
         return calls.hostStatus();
     }
@@ -228,6 +231,42 @@ public final class HostClient implements AutoCloseable {
     /** The same from one of the {@link #members}. */
     public CompletableFuture<HostStatus> status(Member host) {
         return calls.hostStatus(host.address());
+    }
+
+    /** Where all groups run, and what is being moved. Fails with an {@link IOException} if no host answers, or it refuses. */
+    public CompletableFuture<PlacementStatus> placement() {
+        return placement.status();
+    }
+
+    /**
+     * Begins to move a replica of a group that has a number of {@link GroupType#replicas}; {@link #placement} shows when that has
+     * ended. Unless moves are {@linkplain #pauseMoves paused}, the hosts then even out their replicas again. Fails with an
+     * {@link IOException} that has the reason.
+     */
+    public CompletableFuture<@Nullable Void> move(String group, long fromHostId, long toHostId) {
+        return placement.move(group, fromHostId, toHostId);
+    }
+
+    /**
+     * Keeps the hosts from beginning or undoing moves by themselves, until {@link #resumeMoves}. Those under way go on. Fails with
+     * an {@link IOException} that has the reason.
+     */
+    public CompletableFuture<@Nullable Void> pauseMoves() {
+        return placement.setPaused(true);
+    }
+
+    /** Ends a {@linkplain #pauseMoves pause}. */
+    public CompletableFuture<@Nullable Void> resumeMoves() {
+        return placement.setPaused(false);
+    }
+
+    /**
+     * Makes a host a learner, and completes when its replicas have moved to the others. It stays a member, and gets replicas again
+     * if it is {@linkplain MemberChanges#promote promoted}. May take as long as {@link #remove}. The moves go on after a timeout, and the
+     * call can be repeated.
+     */
+    public CompletableFuture<@Nullable Void> drain(long hostId) {
+        return rootRequests.sendVoid(MemberChanges.none().demote(hostId).task(), removalTimeout());
     }
 
     /** Tells whether a host may stop now, as {@link RaftHost#canStop} does. Fails with an {@link IOException} if none answers. */
@@ -309,8 +348,11 @@ public final class HostClient implements AutoCloseable {
      * Builder#requestTimeout}, which allows for 256 groups.
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
-        return rootRequests.sendVoid(
-                new RemoveTask(hostId), RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_GROUPS));
+        return rootRequests.sendVoid(new RemoveTask(hostId), removalTimeout());
+    }
+
+    private Duration removalTimeout() {
+        return RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_GROUPS);
     }
 
     /**

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One process's replicas of many groups, on one port, one log and a few threads. Each group has its own leader and state machine,
- * and a replica on every host. Nothing is atomic across groups. All methods may be called by any thread.
+ * and a replica on every host or on a {@linkplain GroupType#replicas number} of them. Nothing is atomic across groups. All methods may be called by any thread.
  *
  * <pre>{@code
  * try (RaftHost host = RaftHost.builder()
@@ -47,12 +48,14 @@ public final class RaftHost implements AutoCloseable {
     private final RunningHost host;
     private final Raft<?, ?, ?> root;
     private final Declarations declarations;
+    private final World world;
 
     // Each is created at its first use, and found by its name.
     private final Map<String, RaftClient<?, ?>> clients = new ConcurrentHashMap<>();
     private final Map<String, Shards<?, ?>> shards = new ConcurrentHashMap<>();
 
-    RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations) {
+    RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations, World world) {
+        this.world = world;
         this.host = host;
         this.root = root;
         this.declarations = declarations;
@@ -166,25 +169,26 @@ public final class RaftHost implements AutoCloseable {
         return requests().withoutResult(reply -> host.restart(slot, reply));
     }
 
-    /** Completes once every declared group whose replica has not stopped has a leader, or fails after the timeout. */
+    /** Completes once every declared group exists, and each replica here that has not stopped has a leader, or fails after the timeout. */
     public CompletableFuture<@Nullable Void> awaitLeaders(Duration timeout) {
         long deadlineNanos = requests().deadline(timeout);
         return requests().withoutResult(reply -> host.awaitLeaders(deadlineNanos, reply));
     }
 
-    /** What this host knows about itself and all groups. Waits for a turn of each replica. */
+    /** What this host knows about itself and the groups, apart from those that run on other hosts only. Waits for a turn of each replica. */
     public HostStatus status() {
         return statusAsync().join();
     }
 
     /** The same without waiting. */
     public CompletableFuture<HostStatus> statusAsync() {
-        return host.status(host.replicas().slots(), groups -> new HostStatus(id(), members(), groups));
+        return host.status(host.replicas().own(), groups -> new HostStatus(id(), members(), groups));
     }
 
-    /** What this host knows about one group; empty if it is neither declared nor recorded. */
+    /** What this host knows about one group; empty if it is neither declared nor recorded, or runs on other hosts only. */
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
+                .filter(ReplicaSlot::concernsHost)
                 .map(slot -> host.status(List.of(slot), groups -> groups.get(0)).join());
     }
 
@@ -237,6 +241,11 @@ public final class RaftHost implements AutoCloseable {
         return root.applicationVersion();
     }
 
+    /** Asks all hosts, and tells where the groups run and what is being moved. */
+    public CompletableFuture<PlacementStatus> placement() {
+        return host.placement();
+    }
+
     /** Spreads the leaders evenly over the hosts that keep up; gives how many have moved. Starts and joins do this by themselves. */
     public CompletableFuture<Integer> balanceLeaders() {
         return host.balanceLeaders();
@@ -250,7 +259,7 @@ public final class RaftHost implements AutoCloseable {
      * @param out stays open
      * @throws IOException what the stream throws
      * @throws StorageException if a snapshot cannot be read
-     * @throws RaftException if the hosts or a group have no leader, or a replica does not run here
+     * @throws RaftException if the hosts or a group have no leader, or the replica of a group on every host does not run here
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         CatalogueState catalogue = readCatalogue();
@@ -270,11 +279,25 @@ public final class RaftHost implements AutoCloseable {
 
     private void backup(CatalogueState catalogue, HostBackup head, OutputStream out)
             throws IOException, StorageException {
-        if (host.replicas().hasEffects() && head.groups().size() > 1) {
+        if (head.groups().stream()
+                .anyMatch(name -> Objects.requireNonNull(catalogue.group(name)).assignment() != null)) {
+            try (HostClient hosts = openClient()) {
+                hosts.backup(head.groups(), out);
+            }
+        } else if (host.replicas().hasEffects() && head.groups().size() > 1) {
             host.backupAtOneMoment(catalogue, head, out);
         } else {
             head.write(this::backupGroup, out);
         }
+    }
+
+    /** A client that asks this host first, and shows its certificate. */
+    private HostClient openClient() {
+        HostClient.Builder builder = HostClient.builder()
+                .addresses(raftAddress())
+                .requestTimeout(requests().timeout());
+        Optional.ofNullable(host.root().settings().channelCredentials).ifPresent(builder::tls);
+        return builder.open(world);
     }
 
     private CatalogueState readCatalogue() {

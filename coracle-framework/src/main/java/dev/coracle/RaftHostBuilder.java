@@ -6,6 +6,7 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.host.Declarations;
 import dev.coracle.internal.host.RunningHost;
@@ -40,7 +41,7 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Declares a group, with a replica on every host. A later start may declare more groups, also on one host after the other.
+     * Declares a group, with a replica on every host unless its type has a number of {@link GroupType#replicas}. A later start may declare more groups, also on one host after the other.
      * Each host runs the recorded groups whose types it has. It reports its replicas of the others as stopped, and keeps their
      * files. So a group of a new type serves once a majority of the hosts have declared it.
      *
@@ -60,6 +61,26 @@ public final class RaftHostBuilder {
      */
     public RaftHostBuilder shards(String name, GroupType<?, ?, ?> type, int count) {
         declarations = declarations.withShards(name, type.settings(), count);
+        return this;
+    }
+
+    /**
+     * The failure domain of this host, such as an availability zone or a rack. Groups with a number of {@link GroupType#replicas}
+     * are spread so that they survive the loss of one zone, if there are enough zones. By default a host is a zone by itself.
+     *
+     * @param value 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
+     */
+    public RaftHostBuilder zone(String value) {
+        settings.zone = GroupNames.require(settings.name("zone"), value);
+        return this;
+    }
+
+    /**
+     * Lets replicas in a {@link #zone} lead the groups that have a number of {@link GroupType#replicas}, once all hosts name that
+     * zone. By default the leaders spread over all hosts.
+     */
+    public RaftHostBuilder leaderZone(String value) {
+        settings.leaderZone = GroupNames.require(settings.name("leaderZone"), value);
         return this;
     }
 
@@ -93,7 +114,7 @@ public final class RaftHostBuilder {
         return this;
     }
 
-    /** An empty directory joins the hosts at these addresses, and gets a replica of each group. See {@link RaftBuilder#join}. */
+    /** An empty directory joins the hosts at these addresses, and gets its share of the replicas. See {@link RaftBuilder#join}. */
     public RaftHostBuilder join(String... hostAddresses) {
         root.join(hostAddresses);
         return this;
@@ -286,7 +307,7 @@ public final class RaftHostBuilder {
                 (type, group) -> newReplica(type, group, checked, world),
                 RaftHost::startService,
                 world);
-        return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations);
+        return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations, world);
     }
 
     private static void check(Settings<?, ?, ?> host) {

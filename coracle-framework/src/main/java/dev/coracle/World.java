@@ -108,6 +108,11 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             return Heap.UNKNOWN;
         }
 
+        /** How many bytes of the {@link #heap} have outlived garbage collections; 0 if that is not known. */
+        default long liveHeapBytes() {
+            return 0;
+        }
+
         /**
          * Creates the pools on which all groups of a host run.
          *

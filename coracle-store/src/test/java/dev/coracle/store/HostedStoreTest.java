@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
+import dev.coracle.HostClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
@@ -59,6 +60,32 @@ class HostedStoreTest {
                 assertThat(store.locks().free("billing", hold.token() + 1).join())
                         .isEmpty();
             }
+        }
+    }
+
+    @Test
+    void aHoldOutlivesTheMoveOfTheReplicaAndAHostWithoutOneServesTheStore() throws Exception {
+        hosts.setType(Store.TYPE.replicas(1));
+        RaftHost first = hosts.add();
+        RaftHost second = hosts.add();
+        try (Store holder = Hosts.patient().on(first);
+                Store waiter = Hosts.patient().on(second);
+                HostClient operator = HostClient.builder()
+                        .addresses(first.raftAddress())
+                        .requestTimeout(Hosts.PATIENCE)
+                        .open()) {
+            Hold hold = holder.lock("billing").acquire();
+            assertThat(waiter.member()).isEmpty();
+            CompletableFuture<Hold> waiting = waiter.lock("billing").acquireAsync();
+
+            operator.drain(first.id()).join();
+
+            assertThat(waiter.member()).isPresent();
+            assertThat(holder.counter("a").add(2)).isEqualTo(2);
+            assertThat(hold.isValid()).isTrue();
+            assertThat(waiting).isNotDone();
+            hold.close();
+            assertThat(waiting.join().token()).isGreaterThan(hold.token());
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.coracle.store;
 
+import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
@@ -15,6 +16,7 @@ final class Hosts implements AutoCloseable {
 
     private final Path folder;
     private final List<RaftHost> started = new ArrayList<>();
+    private GroupType<?, ?, ?> type = Store.TYPE;
 
     Hosts(Path folder) {
         this.folder = folder;
@@ -36,6 +38,10 @@ final class Hosts implements AutoCloseable {
         return host.replica(Store.GROUP, Store.TYPE).orElseThrow();
     }
 
+    void setType(GroupType<?, ?, ?> value) {
+        type = value;
+    }
+
     RaftHost add() throws Exception {
         return add(builder -> {});
     }
@@ -47,7 +53,7 @@ final class Hosts implements AutoCloseable {
                 .segmentBytes(4 << 20)
                 .tickInterval(Duration.ofMillis(40))
                 .requestTimeout(PATIENCE)
-                .group(Store.GROUP, Store.TYPE);
+                .group(Store.GROUP, type);
         if (!started.isEmpty()) {
             builder.join(started.get(0).raftAddress());
         }

@@ -20,9 +20,8 @@ public record CatalogueReply(CatalogueState catalogue, boolean hasEffects) {
     }
 
     public byte[] encode() {
-        return hasEffects
-                ? new ByteWriter().int8(HAS_EFFECTS).rest(catalogue.encode()).toByteArray()
-                : catalogue.encode();
+        byte[] bytes = catalogue.forClients().encode();
+        return hasEffects ? new ByteWriter().int8(HAS_EFFECTS).rest(bytes).toByteArray() : bytes;
     }
 
     public static CatalogueReply decode(byte[] bytes) throws MalformedException {

@@ -3,17 +3,19 @@ package dev.coracle.internal.catalogue;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.raft.ConfState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The state machine of a host's root group. Commands create groups and forget replicas; the root group's configuration decides
- * where replicas are. The result of a command is {@link #ACCEPTED}, or the reason why it has changed nothing.
+ * The state machine of a host's root group. It records where replicas are, and decides that only for groups on every voter, which
+ * follow the root group's configuration. The result of a command is {@link #ACCEPTED}, or the reason why it was refused.
  */
 public final class Catalogue implements StateMachine<CatalogueCommand, String> {
     public static final String ACCEPTED = "";
@@ -41,13 +43,43 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
     @Override
     public String apply(CatalogueCommand command) {
         if (command instanceof CatalogueCommand.Declare declare) {
-            return declare(declare);
+            return declare(declare, Map.of());
+        } else if (command instanceof CatalogueCommand.Place place) {
+            return declare(place.declare(), place.arrangements());
+        } else if (command instanceof Rearrange rearrange) {
+            return rearrange(rearrange.steps());
+        } else if (command instanceof CatalogueCommand.Settle settle) {
+            publish(new Transition(state).settle(settle.reports()));
+        } else if (command instanceof CatalogueCommand.Pause pause) {
+            publish(new Transition(state).pause(pause.paused()));
+        } else {
+            publish(new Transition(state).forget(Set.copyOf(((CatalogueCommand.Forget) command).keys())));
         }
-        publish(new Transition(state).forget(Set.copyOf(((CatalogueCommand.Forget) command).keys())));
         return ACCEPTED;
     }
 
-    private String declare(CatalogueCommand.Declare command) {
+    private String rearrange(List<Rearrange.Step> steps) {
+        CatalogueState before = state;
+        Set<String> names = new HashSet<>();
+        List<Rearrange.Step> fitting = steps.stream()
+                .filter(step -> fits(step, before) && names.add(step.expected().name()))
+                .toList();
+        if (!fitting.isEmpty()) {
+            publish(new Transition(before).rearrange(fitting));
+        }
+        return fitting.size() == steps.size() ? ACCEPTED : "the group or the hosts have changed meanwhile; try again";
+    }
+
+    /** Only voters get new replicas, so a host that no longer votes and has none stays free. */
+    private static boolean fits(Rearrange.Step step, CatalogueState state) {
+        GroupRow row = step.expected();
+        return row.equals(state.group(row.name()))
+                && step.arrangement().hosts().stream()
+                        .allMatch(host ->
+                                row.replicaOn(host) != null || state.hosts().contains(host));
+    }
+
+    private String declare(CatalogueCommand.Declare command, Map<String, Arrangement> arrangements) {
         CatalogueState before = state;
         Set<String> names = new HashSet<>();
         for (Declaration declared : command.declarations()) {
@@ -74,7 +106,10 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         if (before.hosts().isEmpty()) {
             return "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
         }
-        publish(new Transition(before).create(missing, command.seed()));
+        if (arrangements.values().stream().allMatch(each -> before.hosts().containsAll(each.hosts()))) {
+            // Otherwise the groups are still missing, and their host declares them again.
+            publish(new Transition(before).create(missing, command.seed(), arrangements));
+        }
         return ACCEPTED;
     }
 

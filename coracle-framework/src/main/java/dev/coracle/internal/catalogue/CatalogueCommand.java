@@ -4,12 +4,26 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.settings.Version;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** A command of the {@link Catalogue}. Each may be applied any number of times. The first byte of its encoding is its tag. */
 public sealed interface CatalogueCommand {
-    Codec<CatalogueCommand> CODEC = new Codec.Plain<>() {
+    Codec<CatalogueCommand> CODEC = new Coding();
+
+    /** Each command that release a5da3a54 does not know needs the level of placement, which keeps it from such hosts. */
+    final class Coding implements Codec.Plain<CatalogueCommand>, Codec.Leveled<CatalogueCommand> {
+        private Coding() {}
+
+        @Override
+        public int levelOf(CatalogueCommand command) {
+            return command instanceof Declare || command instanceof Forget ? 0 : Version.PLACEMENT.level();
+        }
+
         @Override
         public byte[] encode(CatalogueCommand command) {
             ByteWriter out = new ByteWriter();
@@ -25,6 +39,10 @@ public sealed interface CatalogueCommand {
                 CatalogueCommand command = switch (tag) {
                     case Declare.TAG -> Declare.read(in);
                     case Forget.TAG -> new Forget(in.ids("keys"));
+                    case Place.TAG -> Place.read(in);
+                    case Rearrange.TAG -> Rearrange.read(in);
+                    case Settle.TAG -> Settle.read(in);
+                    case Pause.TAG -> new Pause(in.bool("paused"));
                     default -> throw new MalformedException("tag", tag + " is not known here, update this node");
                 };
                 in.end("command");
@@ -33,7 +51,7 @@ public sealed interface CatalogueCommand {
                 throw new IllegalArgumentException(e.getMessage(), e);
             }
         }
-    };
+    }
 
     void write(ByteWriter out);
 
@@ -61,7 +79,11 @@ public sealed interface CatalogueCommand {
 
         @Override
         public void write(ByteWriter out) {
-            out.int8(TAG).int64(seed).int32(declarations.size());
+            writeFields(out.int8(TAG));
+        }
+
+        private void writeFields(ByteWriter out) {
+            out.int64(seed).int32(declarations.size());
             declarations.forEach(declaration -> declaration.write(out));
         }
 
@@ -75,7 +97,7 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Reports that their groups have removed the replicas with these keys, and will never add them again. */
+    /** Reports that groups on every voter have removed the replicas with these keys, and will never add them again. */
     record Forget(List<Long> keys) implements CatalogueCommand {
         private static final int TAG = 2;
 
@@ -86,6 +108,105 @@ public sealed interface CatalogueCommand {
         @Override
         public void write(ByteWriter out) {
             out.int8(TAG).ids(keys);
+        }
+    }
+
+    /**
+     * Like {@link Declare}, for groups that run on some of the hosts.
+     *
+     * @param arrangements one for each declared group, by its name
+     */
+    record Place(Declare declare, Map<String, Arrangement> arrangements) implements CatalogueCommand {
+        private static final int TAG = 3;
+
+        public Place {
+            arrangements = Collections.unmodifiableMap(new TreeMap<>(arrangements));
+            for (Declaration declared : declare.declarations()) {
+                if (!arrangements.keySet().containsAll(declared.groupNames())) {
+                    throw new IllegalArgumentException("arrangements: \"" + declared.name() + "\" lacks one");
+                }
+            }
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            declare.writeFields(out.int8(TAG));
+            out.int32(arrangements.size());
+            arrangements.forEach((name, arrangement) -> arrangement.write(out.text(name)));
+        }
+
+        private static Place read(ByteReader in) throws MalformedException {
+            Declare declare = Declare.read(in);
+            Map<String, Arrangement> arrangements = new TreeMap<>();
+            for (int i = in.count("arrangements", 1); i > 0; i--) {
+                arrangements.put(in.text("group"), Arrangement.read(in));
+            }
+            return new Place(declare, arrangements);
+        }
+    }
+
+    /** Changes where groups run. Each step that still fits its group and the hosts takes effect. */
+    record Rearrange(List<Step> steps) implements CatalogueCommand {
+        private static final int TAG = 4;
+
+        /** @param expected the row for which the step was planned */
+        public record Step(GroupRow expected, Arrangement arrangement) {}
+
+        public Rearrange {
+            steps = List.copyOf(steps);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG).int32(steps.size());
+            for (Step step : steps) {
+                step.expected.write(out);
+                step.arrangement.write(out);
+            }
+        }
+
+        private static Rearrange read(ByteReader in) throws MalformedException {
+            List<Step> steps = new ArrayList<>();
+            for (int i = in.count("steps", 1); i > 0; i--) {
+                steps.add(new Step(GroupRow.read(in), Arrangement.read(in)));
+            }
+            return new Rearrange(steps);
+        }
+    }
+
+    /** Reports what the leaders of assigned groups have done. */
+    record Settle(List<Report> reports) implements CatalogueCommand {
+        private static final int TAG = 5;
+
+        /** @param removed whether the group has removed the replica for good. Otherwise the move to it is complete */
+        public record Report(String group, long key, boolean removed) {}
+
+        public Settle {
+            reports = List.copyOf(reports);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG).int32(reports.size());
+            reports.forEach(report -> out.text(report.group).int64(report.key).bool(report.removed));
+        }
+
+        private static Settle read(ByteReader in) throws MalformedException {
+            List<Report> reports = new ArrayList<>();
+            for (int i = in.count("reports", 1); i > 0; i--) {
+                reports.add(new Report(in.text("group"), in.int64("key"), in.bool("removed")));
+            }
+            return new Settle(reports);
+        }
+    }
+
+    /** Stops or resumes the planning of moves. */
+    record Pause(boolean paused) implements CatalogueCommand {
+        private static final int TAG = 6;
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG).bool(paused);
         }
     }
 }

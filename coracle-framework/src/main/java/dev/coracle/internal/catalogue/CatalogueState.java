@@ -20,20 +20,29 @@ import org.jspecify.annotations.Nullable;
  * @param shards the number of shards of each set. A set is here together with all its groups, or not at all
  * @param nextGroup above every id that a group has had
  * @param nextKey above every key that a replica has had
+ * @param paused whether an operator has stopped the planning of moves
  */
 public record CatalogueState(
         List<Long> hosts,
         SortedMap<String, GroupRow> groups,
         SortedMap<String, Integer> shards,
         long nextGroup,
-        long nextKey) {
+        long nextKey,
+        boolean paused) {
     /** The most groups that can be declared, beside the root group. */
     public static final int MAX_GROUPS = 256;
 
-    /** The catalogue before the first entry. The root group has the id and the key 0. */
-    public static final CatalogueState EMPTY = new CatalogueState(List.of(), new TreeMap<>(), new TreeMap<>(), 1, 1);
+    /** The most hosts among which groups are placed. */
+    public static final int MAX_HOSTS = 32;
 
-    private static final int VERSION = 1;
+    /** The catalogue before the first entry. The root group has the id and the key 0. */
+    public static final CatalogueState EMPTY =
+            new CatalogueState(List.of(), new TreeMap<>(), new TreeMap<>(), 1, 1, false);
+
+    private static final int FIRST_VERSION = 1;
+
+    /** Adds assignments and the pause. It is written only if there are any, since release a5da3a54 stops at it. */
+    private static final int VERSION = 2;
 
     public CatalogueState {
         hosts = List.copyOf(hosts);
@@ -82,6 +91,18 @@ public record CatalogueState(
                 .toList();
     }
 
+    /** Whether any group runs on only some of the hosts. */
+    public boolean hasAssignments() {
+        return groups.values().stream().anyMatch(row -> row.assignment() != null);
+    }
+
+    /** The state as clients get it; see {@link GroupRow#forClients}. */
+    public CatalogueState forClients() {
+        SortedMap<String, GroupRow> rows = new TreeMap<>(groups);
+        rows.replaceAll((name, row) -> row.forClients());
+        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false);
+    }
+
     /** Whether a group or a set of shards has this name. */
     public boolean has(String name) {
         return groups.containsKey(name) || shards.containsKey(name);
@@ -108,19 +129,23 @@ public record CatalogueState(
     }
 
     public byte[] encode() {
+        int version = paused || hasAssignments() ? VERSION : FIRST_VERSION;
         ByteWriter out =
-                new ByteWriter().int8(VERSION).ids(hosts).int64(nextGroup).int64(nextKey);
+                new ByteWriter().int8(version).ids(hosts).int64(nextGroup).int64(nextKey);
         out.int32(groups.size());
         groups.values().forEach(row -> row.write(out));
         out.int32(shards.size());
         shards.forEach((set, count) -> out.text(set).int32(count));
-        return out.toByteArray();
+        return (version == VERSION ? out.bool(paused) : out).toByteArray();
     }
 
     public static CatalogueState decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         int version = in.int8("version");
-        ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");
+        ByteReader.require(
+                version == FIRST_VERSION || version == VERSION,
+                "version",
+                version + " is not known here, update this node");
         List<Long> hosts = in.ids("hosts");
         long nextGroup = in.int64("nextGroup");
         long nextKey = in.int64("nextKey");
@@ -133,9 +158,10 @@ public record CatalogueState(
         for (int i = in.count("sets", 8); i > 0; i--) {
             ByteReader.require(shards.put(in.text("set"), in.int32("shards")) == null, "sets", "a name occurs twice");
         }
+        boolean paused = version == VERSION && in.bool("paused");
         in.end("catalogue");
         try {
-            return new CatalogueState(hosts, groups, shards, nextGroup, nextKey);
+            return new CatalogueState(hosts, groups, shards, nextGroup, nextKey, paused);
         } catch (IllegalArgumentException e) {
             throw new MalformedException("catalogue", String.valueOf(e.getMessage()));
         }

@@ -164,7 +164,7 @@ public final class OperatorCalls {
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
 
-    /** Asks the leader of the hosts, because it votes and therefore has a replica of each group. */
+    /** Asks the leader of the hosts, because it votes and therefore has a replica of each group that runs on every host. */
     public CompletableFuture<Integer> balanceLeaders() {
         byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
         return run(

@@ -35,6 +35,7 @@ final class DeclaredGroups {
     private final BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica;
     private final List<Declaration> entries = new ArrayList<>();
     private final Map<String, GroupPlan> plans = new TreeMap<>();
+    private final Map<String, Integer> replicas = new TreeMap<>();
 
     /** The settings that have each type's codecs, by the name of the type. */
     private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
@@ -56,6 +57,10 @@ final class DeclaredGroups {
         if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
             throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declared.name()
                     + "\" has other codecs than an earlier type of that name; give it a name of its own");
+        }
+        if (replicas.computeIfAbsent(type.name(), name -> first.replicas) != first.replicas) {
+            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declared.name()
+                    + "\" has another number of replicas than an earlier type of that name; give it a name of its own");
         }
         entries.add(new Declaration(
                 declared.name(), declared.shards(), new GroupTraits(type.name(), first.kind, first.isOnDisk()), 0));
@@ -80,6 +85,11 @@ final class DeclaredGroups {
     /** The declarations as the catalogue takes them. */
     List<Declaration> entries() {
         return List.copyOf(entries);
+    }
+
+    /** The number of replicas of each type, by its name; 0 for one on every host. */
+    Map<String, Integer> replicas() {
+        return replicas;
     }
 
     /** By the name of the group. */

@@ -77,7 +77,7 @@ record GroupBackups(
 
     private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
         ReplicaSlot slot = replicas.slot(in.text("group"));
-        GroupEngine<?, ?, ?> replica = slot == null ? null : slot.running();
+        GroupEngine<?, ?, ?> replica = slot == null ? null : slot.serving();
         sender.handle(replica == null ? null : replica.backups(), in, responder);
     }
 

@@ -16,6 +16,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.hosted.GroupReports;
 import dev.coracle.internal.hosted.HostFiles;
 import dev.coracle.internal.hosted.HostHealth;
+import dev.coracle.internal.hosted.OwnProfile;
 import dev.coracle.internal.hosted.ReplicaFactory;
 import dev.coracle.internal.hosted.ReplicaSet;
 import dev.coracle.internal.local.Endpoint;
@@ -38,7 +39,9 @@ import dev.coracle.wal.WalOptions;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.SharedLogOptions;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +80,7 @@ final class GroupHosting implements Hosting {
             ReplicaSet replicas,
             GroupReports reports,
             HostHealth health,
+            OwnProfile profile,
             BackupSender backups,
             CutSender cuts,
             boolean joins) {}
@@ -149,10 +153,21 @@ final class GroupHosting implements Hosting {
             throws StartException, StorageException {
         HostFiles files =
                 new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
-        Placement placement = new Placement(catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources);
+        OwnProfile profile = new OwnProfile(
+                root.node().id(),
+                settings,
+                declared.replicas(),
+                () -> parts().replicas().own(),
+                files,
+                world.threads());
+        Map<String, Integer> wishes = new TreeMap<>(declared.replicas());
+        wishes.values().removeIf(count -> count == 0);
+        Placement placement = new Placement(
+                catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources, wishes, profile::get);
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
-        ReplicaSet replicas = new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor);
+        ReplicaSet replicas =
+                new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor);
         GroupReports reports = new GroupReports(resources.timer, world.clock());
         HostHealth health = new HostHealth(
                 root.node().id(),
@@ -172,6 +187,7 @@ final class GroupHosting implements Hosting {
                 replicas,
                 reports,
                 health,
+                profile,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new CutSender(replicas::cutSource, resources.timing, resources.backupWorker),
                 file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
@@ -190,7 +206,13 @@ final class GroupHosting implements Hosting {
                 host.placement(),
                 world.clock());
         return new GroupBackups(
-                others, host.root().node(), catalogue, host.replicas(), host.backups(), host.cuts(), world.clock());
+                new PlacementCalls(others, host.placement().mover(), host.profile()),
+                host.root().node(),
+                catalogue,
+                host.replicas(),
+                host.backups(),
+                host.cuts(),
+                world.clock());
     }
 
     @Override

@@ -23,8 +23,8 @@ import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.node.Clock;
-import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class HostCalls implements CallHandler {
             switch (kind) {
                 case CallKind.LOCATE -> locate(GroupLocations.readRequest(new ByteReader(request)), responder);
                 case CallKind.HOST_STATUS -> status(responder);
-                case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request).int64("leftNanos"), responder);
+                case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request), responder);
                 case CallKind.RESTART_REPLICA -> restart(new ByteReader(request), responder);
                 default -> next.handle(from, kind, request, responder);
             }
@@ -155,7 +155,7 @@ final class HostCalls implements CallHandler {
     }
 
     private void status(Responder responder) {
-        var unused = reports.ask(replicas.slots(), clock.nanoTime() + STATUS_NANOS)
+        var unused = reports.ask(replicas.own(), clock.nanoTime() + STATUS_NANOS)
                 .thenAccept(samples -> {
                     List<ReplicaReport> all =
                             samples.stream().map(ReplicaSample::report).toList();
@@ -178,17 +178,16 @@ final class HostCalls implements CallHandler {
         }
     }
 
-    private void balanceLeaders(long leftNanos, Responder responder) throws MalformedException {
+    private void balanceLeaders(ByteReader request, Responder responder) throws MalformedException {
+        long leftNanos = request.int64("leftNanos");
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-        placement.balanceLeaders(
-                clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS),
-                Replies.of(
-                        moved -> responder.answer(new ByteWriter().int32(moved).toByteArray()), failure -> {
-                            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
-                                responder.unknown(failure.text());
-                            } else {
-                                responder.refuse(failure.text());
-                            }
-                        }));
+        long deadlineNanos = clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS);
+        Reply<Integer> reply = PlacementCalls.answering(
+                responder, moved -> new ByteWriter().int32(moved).toByteArray());
+        if (request.hasMore() && request.bool("ownOnly")) {
+            placement.balanceOwnLeaders(deadlineNanos, reply);
+        } else {
+            placement.balanceLeaders(deadlineNanos, reply);
+        }
     }
 }

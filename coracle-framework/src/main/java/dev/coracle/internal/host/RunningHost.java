@@ -2,6 +2,7 @@ package dev.coracle.internal.host;
 
 import dev.coracle.GroupStatus;
 import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopCheck;
 import dev.coracle.World;
@@ -241,7 +242,7 @@ public final class RunningHost {
                     host.address(),
                     root.requests().timeout());
         }
-        return reports.ask(replicas.slots(), resources.timing.requestDeadlineNanos())
+        return reports.ask(replicas.own(), resources.timing.requestDeadlineNanos())
                 .thenApply(samples -> new HostStatusCall.Content(
                         host.id(),
                         root.view().members(),
@@ -251,6 +252,23 @@ public final class RunningHost {
     /** Whether a declared group is not created until more hosts have its type. */
     public boolean awaitsOtherHosts(ReplicaSlot slot) {
         return slot.row() == null && placement.othersLack(slot.type());
+    }
+
+    public CompletableFuture<PlacementStatus> placement() {
+        Promise<PlacementStatus> promise = root.requests().newPromise();
+        Reply<PlacementStatus> reply = root.requests().newRequest(promise, 0);
+        // A host that stops drops the tasks of its worker, but runs those of its timer.
+        CompletableFuture<Runnable> outcome = new CompletableFuture<>();
+        var unused = outcome.thenAccept(Runnable::run);
+        Consumer<Failure> fail = failure -> outcome.complete(() -> reply.failed(failure));
+        resources.timer.schedule(
+                () -> fail.accept(
+                        root.node().hasStopped()
+                                ? root.node().notRunning()
+                                : Replies.failure(Failure.Kind.TIMED_OUT, "the host has not planned in time")),
+                resources.timing.requestNanos());
+        placement.mover().status(Replies.of(status -> outcome.complete(() -> reply.done(status)), fail));
+        return promise;
     }
 
     /** Gives the number of leaders that have moved. */

@@ -172,7 +172,7 @@ public final class GroupReports {
     public static @Nullable String whyLeaderless(ReplicaSlot slot) {
         GroupEngine<?, ?, ?> engine = slot.running();
         if (engine == null) {
-            return slot.whyStopped() == null ? slot.whyNotRunning() : null;
+            return slot.whyStopped() == null && slot.concernsHost() ? slot.whyNotRunning() : null;
         }
         return engine.node().leader() == RawNode.NONE ? "the group \"" + slot.name() + "\" has no leader" : null;
     }

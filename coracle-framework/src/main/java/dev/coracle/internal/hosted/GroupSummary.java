@@ -9,8 +9,12 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
-/** Condenses the samples of all replicas of a host into a few warnings and numbers. */
-record GroupSummary(long host, List<ReplicaSample> samples) {
+/**
+ * Condenses the samples of all replicas of a host into a few warnings and numbers.
+ *
+ * @param elsewhere how many groups run on other hosts only
+ */
+record GroupSummary(long host, List<ReplicaSample> samples, int elsewhere) {
     /** The most groups whose own warnings, and the most limits, that are passed on. */
     private static final int MAX_LISTED = 5;
 
@@ -67,7 +71,7 @@ record GroupSummary(long host, List<ReplicaSample> samples) {
     GroupCounts counts() {
         Predicate<ReplicaSample> leads = sample -> sample.status().leader() == host;
         return new GroupCounts(
-                matching(sample -> sample.status().clusterId() != 0).size(),
+                matching(sample -> sample.status().clusterId() != 0).size() + elsewhere,
                 matching(leads).size(),
                 matching(leads.and(GroupSummary::stalls)).size(),
                 matching(ReplicaSample::isLeaderless).size(),

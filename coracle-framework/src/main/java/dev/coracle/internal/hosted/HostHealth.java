@@ -8,6 +8,7 @@ import dev.coracle.Usage;
 import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.placement.Placement;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.HostedGroups;
@@ -57,7 +58,7 @@ public final class HostHealth implements HostedGroups {
         this.reports = reports;
         this.timing = timing;
         readiness = new StartReadiness(host, patienceNanos);
-        latest = new GroupSummary(host, List.of());
+        latest = new GroupSummary(host, List.of(), 0);
     }
 
     /** Asks for the status until the host is first ready, so that its readiness does not depend on when others ask. */
@@ -74,9 +75,11 @@ public final class HostHealth implements HostedGroups {
         boolean joins = awaitsVote.getAsBoolean();
         CatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
-        var unused = reports.ask(replicas.slots(), nowNanos + Math.min(SAMPLE_NANOS, deadlineNanos - nowNanos))
+        List<ReplicaSlot> own = replicas.own();
+        int elsewhere = replicas.slots().size() - own.size();
+        var unused = reports.ask(own, nowNanos + Math.min(SAMPLE_NANOS, deadlineNanos - nowNanos))
                 .thenAccept(samples -> {
-                    GroupSummary summary = new GroupSummary(host, samples);
+                    GroupSummary summary = new GroupSummary(host, samples, elsewhere);
                     latest = summary;
                     List<String> warnings = Stream.of(root.warnings(), summary.warnings(), placement.warnings())
                             .flatMap(List::stream)
@@ -98,7 +101,7 @@ public final class HostHealth implements HostedGroups {
         }
         Set<String> sampled =
                 samples.stream().map(sample -> sample.status().name()).collect(Collectors.toSet());
-        if (!sampled.containsAll(state.groups().keySet())) {
+        if (state.groups().values().stream().anyMatch(row -> row.concerns(host) && !sampled.contains(row.name()))) {
             return "it is starting its replicas";
         }
         return readiness.update(
@@ -110,8 +113,9 @@ public final class HostHealth implements HostedGroups {
     }
 
     private boolean isAwaited(GroupStatus group, CatalogueState state) {
+        GroupRow row = state.group(group.name());
         return state.hosts().contains(host)
-                && (state.group(group.name()) != null || !placement.othersLack(group.type()));
+                && (row == null ? !placement.othersLack(group.type()) : row.concerns(host) && !row.isMoving(host));
     }
 
     private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason) {

@@ -39,7 +39,7 @@ final class OwnLocator extends HostLocator {
 
     @Override
     public @Nullable Destination locate(Attempt<?> attempt, long nowNanos) {
-        GroupEngine<?, ?, ?> local = slot.running();
+        GroupEngine<?, ?, ?> local = slot.serving();
         GroupRow row = slot.row();
         LeaderTask<?> task = attempt.task();
         if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
@@ -57,7 +57,7 @@ final class OwnLocator extends HostLocator {
 
     @Override
     public long leader() {
-        GroupEngine<?, ?, ?> local = slot.running();
+        GroupEngine<?, ?, ?> local = slot.serving();
         long leader = local == null ? RawNode.NONE : local.node().leader();
         return leader == RawNode.NONE ? super.leader() : ReplicaRow.hostOf(leader);
     }
@@ -65,7 +65,7 @@ final class OwnLocator extends HostLocator {
     @Override
     protected @Nullable Peer peer(long host) {
         if (host == ownHost) {
-            return slot.running() == null ? null : peers.local();
+            return slot.serving() == null ? null : peers.local();
         }
         String address = host == 0 ? null : contacts.addressOf(host);
         return address == null ? null : peers.of(host, 0, address);
@@ -80,7 +80,7 @@ final class OwnLocator extends HostLocator {
         GroupEngine<?, ?, ?> local = slot.running();
         return local == null
                 ? null
-                : new ReplicaCalls(local.calls(), slot.threads().queue());
+                : new ReplicaCalls(local.calls(), local.node(), slot.threads().queue(), () -> false);
     }
 
     /** The local replica and the refusals of the others tell of the leader. */
@@ -89,6 +89,6 @@ final class OwnLocator extends HostLocator {
 
     @Override
     protected String explain(Throwable error, Peer peer) {
-        return (slot.running() == null ? slot.whyNotRunning() + "; " : "") + Calls.text(error);
+        return (slot.concernsHost() && slot.running() == null ? slot.whyNotRunning() + "; " : "") + Calls.text(error);
     }
 }

@@ -2,6 +2,7 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.request.ApplicationQueue;
 import dev.coracle.internal.request.TaskCodec;
@@ -10,6 +11,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.function.BooleanSupplier;
 
 /** Serves the calls to a hosted replica. Commands go through the group's queue, since the application's code checks them. */
 public final class ReplicaCalls implements CallHandler {
@@ -17,10 +19,15 @@ public final class ReplicaCalls implements CallHandler {
             "the members of a hosted group follow its hosts: let a host join, leave or be removed instead";
 
     private final GroupCalls group;
+    private final NodeSlot node;
     private final ApplicationQueue queue;
+    private final BooleanSupplier inTransit;
 
-    ReplicaCalls(GroupCalls group, ApplicationQueue queue) {
+    /** @param inTransit whether the replica may stop at any moment, which would leave the outcome of a relayed request unknown */
+    ReplicaCalls(GroupCalls group, NodeSlot node, ApplicationQueue queue, BooleanSupplier inTransit) {
         this.group = group;
+        this.node = node;
+        this.inTransit = inTransit;
         this.queue = queue;
     }
 
@@ -49,7 +56,10 @@ public final class ReplicaCalls implements CallHandler {
 
     @Override
     public void handle(long from, int kind, byte[] request, Responder responder) {
-        if (isCommand(kind)) {
+        if ((isCommand(kind) || kind == CallKind.QUERY || kind == CallKind.OPEN_SESSION) && inTransit.getAsBoolean()) {
+            responder.answer(TaskCodec.failure(
+                    new Failure(Failure.Kind.NOT_LEADER, node.leader(), "the replica there is being moved")));
+        } else if (isCommand(kind)) {
             queue.add(new Command(from, kind, request, responder));
         } else if (from == RawNode.NONE && changesMembers(kind)) {
             responder.answer(TaskCodec.failure(Replies.refused(MEMBERS_FOLLOW_HOSTS)));

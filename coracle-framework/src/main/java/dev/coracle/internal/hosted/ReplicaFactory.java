@@ -49,6 +49,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -148,7 +149,12 @@ public final class ReplicaFactory {
 
     /** Starts a replica without waiting for it. If that fails, the result is stopping, and has the reason. */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
-            GroupRow row, ReplicaRow placed, Settings<C, R, S> settings, GroupThreads threads, Recipients recipients) {
+            GroupRow row,
+            ReplicaRow placed,
+            Settings<C, R, S> settings,
+            GroupThreads threads,
+            Recipients recipients,
+            BooleanSupplier inTransit) {
         settings.applied = pools.observe(
                 new World.Replica(
                         row.name(), row.id(), row.clusterId(), placed.memberId(), placed.key(), row.firstMembers()),
@@ -194,7 +200,7 @@ public final class ReplicaFactory {
                                     placed.memberId(),
                                     row.clusterId(),
                                     engine.transfers(),
-                                    new ReplicaCalls(engine.calls(), threads.queue())));
+                                    new ReplicaCalls(engine.calls(), engine.node(), threads.queue(), inTransit)));
             nodeStart.run(false);
             protocol.start();
             onReplicaStarted.accept(engine);

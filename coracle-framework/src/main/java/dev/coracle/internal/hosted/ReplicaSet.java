@@ -101,6 +101,11 @@ public final class ReplicaSet {
         return List.copyOf(slots.values());
     }
 
+    /** The slots apart from those whose groups run on other hosts only. */
+    public List<ReplicaSlot> own() {
+        return slots.values().stream().filter(ReplicaSlot::concernsHost).toList();
+    }
+
     /** Whether any group may have sent a message. A replica that does not run, or lags, is assumed to if its hosts allow it. */
     public boolean hasEffects() {
         return factory.requiresEffects()
@@ -110,10 +115,10 @@ public final class ReplicaSet {
                                 && engine.effects().state().origin().hasBegun());
     }
 
-    /** Null unless the group's replica runs. */
+    /** Null unless the group's replica {@linkplain ReplicaSlot#serving serves}. */
     public @Nullable CutSource cutSource(String name) {
         ReplicaSlot slot = slots.get(name);
-        GroupEngine<?, ?, ?> engine = slot == null ? null : slot.running();
+        GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
         return engine == null ? null : engine.cutSource();
     }
 
@@ -127,9 +132,10 @@ public final class ReplicaSet {
         return forAll(slot -> slot.after(StartedReplica::restored));
     }
 
-    /** Completes when the replicas that have been placed so far vote, or are down. */
+    /** Completes when the replicas that have been placed so far vote, or are down. It does not wait for moves. */
     public CompletableFuture<?> promoted() {
-        return forAll(slot -> slot.after(StartedReplica::promoted));
+        return forAll(slot -> slot.after(
+                replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(Done.DONE)));
     }
 
     /** Hands all leaderships over at once. */

@@ -107,7 +107,8 @@ public final class ReplicaSlot {
     private boolean maybeDrop(ReplicaRow old) {
         StartedReplica last = started;
         if (last != null) {
-            last.lifecycle().stop(new StopReason(StopReason.Kind.REMOVED, "its host is no longer a voter", null));
+            last.lifecycle()
+                    .stop(new StopReason(StopReason.Kind.REMOVED, "its group no longer runs on this host", null));
             CompletableFuture<?> pending = last.lifecycle().stopped().isDone()
                     ? last.storage().released()
                     : last.lifecycle().stopped();
@@ -147,7 +148,8 @@ public final class ReplicaSlot {
         }
         synchronized (this) {
             if (!closed) {
-                StartedReplica replica = factory.start(current, wanted, settings, threads, recipients);
+                StartedReplica replica =
+                        factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
                 started = replica;
                 announceStart();
                 var unused = replica.lifecycle().stopped().thenAccept(this::restartIfTemporary);
@@ -255,6 +257,28 @@ public final class ReplicaSlot {
         return last == null || last.lifecycle().hasStopped() ? null : last.engine();
     }
 
+    /** The replica; null unless it runs, or if it is {@linkplain #isInTransit in transit}. */
+    public @Nullable GroupEngine<?, ?, ?> serving() {
+        return isInTransit() ? null : running();
+    }
+
+    /** Whether the replica is being moved here or away, and does not lead. It may then lag, or stop at any moment. */
+    private boolean isInTransit() {
+        GroupRow current = row;
+        return current != null && current.isMoving(host) && !leads();
+    }
+
+    boolean leads() {
+        GroupEngine<?, ?, ?> engine = running();
+        return engine != null && engine.node().leader() == engine.node().id();
+    }
+
+    /** False if the group runs on other hosts only. */
+    public boolean concernsHost() {
+        GroupRow current = row;
+        return current == null || current.concerns(host);
+    }
+
     /** What the node of the last start has published last; null if none has run. */
     @Nullable
     NodeView lastView() {
@@ -271,10 +295,11 @@ public final class ReplicaSlot {
         return reason != null && FailureAdvice.suspectsFiles(reason);
     }
 
-    /** Whether the catalogue wants a replica here. */
+    /** Whether the catalogue wants a replica here, and is not still moving it. */
     boolean isPlaced() {
+        GroupRow current = row;
         ReplicaRow replica = replicaRow();
-        return replica != null && !replica.leaving();
+        return current != null && replica != null && !replica.leaving() && !current.isMoving(host);
     }
 
     HostStorage.Extent storedLog() {
@@ -305,6 +330,9 @@ public final class ReplicaSlot {
         if (current == null) {
             return "the group \"" + name
                     + "\" has not been created yet, which needs a majority of the hosts with its type";
+        }
+        if (!current.concerns(host)) {
+            return "this host has no replica of \"" + name + "\", which runs on the hosts " + current.hosts(false);
         }
         return current.replicaOn(host) == null
                 ? "this host has no replica of \"" + name + "\" until it is a voter"

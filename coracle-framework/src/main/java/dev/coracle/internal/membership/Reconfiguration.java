@@ -138,7 +138,9 @@ public final class Reconfiguration {
                     + " voters would be removed at once, which is half of them or more;"
                     + " remove them one after the other");
         }
-        return null;
+        String refusal =
+                local.rules().releaseRefusal(VoterChange.without(change.losing(), goal.unawaited()), change.voters());
+        return refusal == null ? null : Replies.refused(refusal);
     }
 
     private long removedVoters(VoterChange change) {

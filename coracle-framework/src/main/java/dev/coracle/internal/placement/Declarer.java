@@ -10,11 +10,8 @@ import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +26,7 @@ final class Declarer {
 
     private final CatalogueCommand.Declare command;
     private final CommandSender<CatalogueCommand, String> commands;
-    private final TypeSurvey survey;
+    private final Drafter drafter;
     private final World.Worker worker;
     private final Timing timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
@@ -54,12 +51,12 @@ final class Declarer {
     Declarer(
             CatalogueCommand.Declare command,
             CommandSender<CatalogueCommand, String> commands,
-            TypeSurvey survey,
+            Drafter drafter,
             World.Worker worker,
             Timing timing) {
         this.command = command;
         this.commands = commands;
-        this.survey = survey;
+        this.drafter = drafter;
         this.worker = worker;
         this.timing = timing;
     }
@@ -112,37 +109,25 @@ final class Declarer {
         if (!busy && !outcome.isDone() && !state.hosts().isEmpty()) {
             busy = true;
             round++;
-            Set<String> types = missing().stream().map(Declarer::typeOf).collect(Collectors.toSet());
-            var unused = survey.ask(state.hosts(), types).thenAccept(this::onAnswers);
+            CatalogueState asked = state;
+            drafter.draft(
+                    asked, new CatalogueCommand.Declare(missing(), command.seed()), draft -> onDraft(asked, draft));
         }
     }
 
-    private static String typeOf(Declaration declared) {
-        return declared.traits().type();
-    }
-
-    private void onAnswers(TypeSurvey.Answers answers) {
-        if (outcome.isDone() || !answers.voters().equals(state.hosts())) {
+    private void onDraft(CatalogueState asked, Drafter.Draft draft) {
+        if (outcome.isDone() || !asked.hosts().equals(state.hosts()) || asked.nextGroup() != state.nextGroup()) {
             busy = false;
             beginRound();
             return;
         }
-        List<Declaration> possible = new ArrayList<>();
-        Map<String, List<Long>> nowLacking = new TreeMap<>();
-        for (Declaration declared : missing()) {
-            String type = typeOf(declared);
-            if (answers.majorityHas(type)) {
-                possible.add(declared);
-            } else if (!answers.lacking(type).isEmpty()) {
-                nowLacking.put(type, answers.lacking(type));
-            }
-        }
-        lacking = nowLacking;
-        if (!possible.isEmpty()) {
-            var unused = commands.propose(new CatalogueCommand.Declare(possible, command.seed()), commands.timeout())
+        lacking = draft.lacking();
+        CatalogueCommand possible = draft.command();
+        if (possible != null) {
+            var unused = commands.propose(possible, commands.timeout())
                     .whenComplete((result, error) -> worker.execute(() -> onResult(result, error)));
-        } else if (nowLacking.isEmpty()) {
-            reason = "too few hosts answer";
+        } else if (draft.lacking().isEmpty()) {
+            reason = draft.reason();
             endRound(1);
         } else {
             blocked.complete(Done.DONE);

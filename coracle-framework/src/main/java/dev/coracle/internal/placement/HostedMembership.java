@@ -42,7 +42,7 @@ public final class HostedMembership implements MembershipProtocol {
             Supplier<@Nullable TaskContext> context,
             Route route,
             Promotion promotion,
-            RemovalReports reports,
+            ChangeReports reports,
             World.Worker worker,
             Timing timing) {
         this.row = row;
@@ -126,6 +126,10 @@ public final class HostedMembership implements MembershipProtocol {
         }
         changer.check(local);
         claim.check(local, current.leaderOrder());
+    }
+
+    boolean leads() {
+        return node.leader() == node.id();
     }
 
     /** Moves the leadership to the member whose turn it is, or to the next that can take it. Replies whether it has moved. */

@@ -2,23 +2,29 @@ package dev.coracle.internal.placement;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.membership.Reconfiguration;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Carries out a group's {@link MemberPlan} while this replica leads, one change at a time. Runs on the replica's worker. */
 final class MemberChanger {
     private final Supplier<GroupRow> row;
-    private final RemovalReports reports;
+    private final ChangeReports reports;
     private final World.Worker worker;
     private final Timing timing;
 
@@ -34,7 +40,7 @@ final class MemberChanger {
     /** Why the last change failed; null if none is left to make. */
     private volatile @Nullable String failure;
 
-    MemberChanger(Supplier<GroupRow> row, RemovalReports reports, World.Worker worker, Timing timing) {
+    MemberChanger(Supplier<GroupRow> row, ChangeReports reports, World.Worker worker, Timing timing) {
         this.row = row;
         this.reports = reports;
         this.worker = worker;
@@ -56,9 +62,10 @@ final class MemberChanger {
             return;
         }
         if (leading) {
+            GroupRow current = row.get();
             MemberPlan plan = MemberPlan.of(
-                    row.get(), local.replica().membership(), local.node().id());
-            plan.removedKeys().forEach(reports::add);
+                    current, local.replica().membership(), local.node().id());
+            reports.add(current, plan);
             busy = plan.changesMembers();
         }
         if (!busy) {
@@ -75,15 +82,44 @@ final class MemberChanger {
 
     /** Plans again, since only now the leader is sure to have applied the changes of its predecessors. */
     private void change(TaskContext local, Membership members, int turn, long deadlineNanos, Reply<Done> reply) {
-        MemberPlan plan = MemberPlan.of(row.get(), members, local.node().id());
+        GroupRow current = row.get();
+        MemberPlan plan = MemberPlan.of(current, members, local.node().id());
         if (!plan.additions().isEmpty()) {
             Reconfiguration.addLearner(local, plan.additions().get(0), members.configuration(), deadlineNanos, reply);
         } else if (!plan.removals().isEmpty()) {
             long id = plan.removals().get(Math.floorMod(turn, plan.removals().size()));
-            new RemoveTask(id).perform(local, deadlineNanos, reply);
+            boolean votes = members.configuration().voters().contains(id);
+            afterProof(
+                    local,
+                    votes ? current.replicaOn(current.target()) : null,
+                    deadlineNanos,
+                    reply,
+                    () -> new RemoveTask(id).perform(local, deadlineNanos, reply));
         } else {
             reply.done(Done.DONE);
         }
+    }
+
+    /** Lets the target of a move prove that it keeps up. It may have failed since its promotion, and the source may be healthy. */
+    private void afterProof(
+            TaskContext local, @Nullable ReplicaRow target, long deadlineNanos, Reply<Done> reply, Runnable next) {
+        if (target == null || target.memberId() == local.node().id()) {
+            next.run();
+            return;
+        }
+        long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
+        String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
+        byte[] request =
+                Calls.awaitAppliedRequest(target.memberId(), local.node().view().commit(), nanos);
+        var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
+                .whenComplete((applied, error) -> {
+                    if (error == null) {
+                        next.run();
+                    } else {
+                        reply.failed(Replies.refused("the new replica on " + Ids.nameOf(target.host())
+                                + " does not keep up: " + Calls.text(error)));
+                    }
+                });
     }
 
     private void onFailure(TaskContext local, Failure reason) {

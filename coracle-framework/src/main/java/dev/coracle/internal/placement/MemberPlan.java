@@ -1,5 +1,6 @@
 package dev.coracle.internal.placement;
 
+import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.state.Membership;
@@ -15,15 +16,18 @@ import java.util.List;
  *     leader with an older row from adding it after the catalogue has forgotten it
  * @param removals the leaving members that may be removed now
  * @param removedKeys the keys of the listed replicas that the group has removed
+ * @param hasArrived whether the target of a move votes, and no replica is left that could leave for it
  */
-record MemberPlan(List<Long> additions, List<Long> removals, List<Long> removedKeys) {
+record MemberPlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
     static MemberPlan of(GroupRow row, Membership members, long leader) {
         ConfState configuration = members.configuration();
         List<Long> additions = new ArrayList<>();
         List<Long> removals = new ArrayList<>();
         List<Long> removedKeys = new ArrayList<>();
         // A voter leaves only when its successors vote, so that the log is on no fewer disks than wanted.
-        boolean successorsVote = row.staying().stream().allMatch(configuration.voters()::contains);
+        boolean allVote = configuration.voters().containsAll(row.staying());
+        Assignment assignment = row.assignment();
+        boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());
         for (ReplicaRow replica : row.replicas()) {
             long id = replica.memberId();
             if (members.table().removed().contains(id)) {
@@ -39,7 +43,8 @@ record MemberPlan(List<Long> additions, List<Long> removals, List<Long> removedK
         if (removals.remove(Long.valueOf(leader))) {
             removals.add(leader);
         }
-        return new MemberPlan(additions, removals, removedKeys);
+        boolean hasArrived = row.target() != 0 && allVote && additions.isEmpty() && removals.isEmpty();
+        return new MemberPlan(additions, removals, removedKeys, hasArrived);
     }
 
     boolean changesMembers() {

@@ -10,18 +10,22 @@ import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.planning.HostProfile;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Assembles the parts by which one host's groups follow the catalogue, and passes its changes on to them. Thread-safe. */
@@ -30,8 +34,11 @@ public final class Placement {
     private final NodeSlot root;
     private final CommandSender<CatalogueCommand, String> commands;
     private final MemberResources resources;
-    private final RemovalReports reports;
+    private final ChangeReports reports;
     private final TypeSurvey types;
+    private final AssignmentDrafter assignments;
+    private final Mover mover;
+    private final GroupContext context;
     private final Supplier<Membership> hosts;
     private final Succession succession;
 
@@ -46,17 +53,32 @@ public final class Placement {
     /** The last state that the host has acted on; null during the replay. Used only by the root group's worker. */
     private @Nullable CatalogueState state;
 
-    /** @param resources those of the root group */
-    public Placement(Catalogue catalogue, GroupEngine<CatalogueCommand, String, ?> root, MemberResources resources) {
+    /**
+     * @param resources those of the root group
+     * @param replicas the number of replicas of each of this host's types that has one, by the name of the type
+     * @param profile describes this host
+     */
+    public Placement(
+            Catalogue catalogue,
+            GroupEngine<CatalogueCommand, String, ?> root,
+            MemberResources resources,
+            Map<String, Integer> replicas,
+            Supplier<HostProfile> profile) {
         this.catalogue = catalogue;
         this.root = root.node();
         this.commands = root.commands();
         this.resources = resources;
-        reports = new RemovalReports(root.route(), resources.worker, resources.timing);
+        reports = new ChangeReports(root.route(), resources.worker, resources.timing);
         long id = this.root.id();
         types = new TypeSurvey(
                 id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
         hosts = root.replica()::membership;
+        context = root.context();
+        HostSurvey survey = new HostSurvey(
+                id, profile, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
+        assignments = new AssignmentDrafter(survey, replicas);
+        mover = new Mover(
+                catalogue::state, this.root, commands, survey, resources.worker, resources.timing, !replicas.isEmpty());
         succession = new Succession(
                 id,
                 root.settings().replaces,
@@ -79,9 +101,14 @@ public final class Placement {
                     host.accept(current);
                     protocols.forEach(this::update);
                     declarers.forEach(declarer -> declarer.onState(current));
+                    mover.check();
                 })
                 .start(Objects.requireNonNull(root.get()), resources.timing.clock());
         resources.worker.execute(succession::watch);
+    }
+
+    public Mover mover() {
+        return mover;
     }
 
     /** Completes when the host that this one replaces, if any, has been removed. */
@@ -103,8 +130,25 @@ public final class Placement {
      *     are refused. It fails only if the root group stops
      */
     public CompletableFuture<String> declare(List<Declaration> declarations) {
+        Map<Boolean, List<Declaration>> assigned = declarations.stream()
+                .collect(Collectors.partitioningBy(declared ->
+                        assignments.replicas().containsKey(declared.traits().type())));
+        CompletableFuture<String> onEveryHost = declare(assigned.getOrDefault(false, List.of()), types);
+        List<Declaration> others = assigned.getOrDefault(true, List.of());
+        return others.isEmpty()
+                ? onEveryHost
+                : onEveryHost.thenCombine(
+                        declare(others, assignments),
+                        (first, second) -> first.equals(Catalogue.ACCEPTED) ? second : first);
+    }
+
+    private CompletableFuture<String> declare(List<Declaration> declarations, Drafter drafter) {
         Declarer declarer = new Declarer(
-                new CatalogueCommand.Declare(declarations, seed), commands, types, resources.worker, resources.timing);
+                new CatalogueCommand.Declare(declarations, seed),
+                commands,
+                drafter,
+                resources.worker,
+                resources.timing);
         declarers.add(declarer);
         resources.worker.execute(() -> {
             if (state != null) {
@@ -134,8 +178,12 @@ public final class Placement {
         List<String> warnings = new ArrayList<>();
         declarers.forEach(declarer -> warnings.addAll(declarer.warnings()));
         if (root.leader() == root.id()) {
+            warnings.addAll(mover.warnings());
             for (long learner : hosts.get().configuration().learners()) {
-                List<GroupRow> groups = catalogue.state().groupsOn(learner);
+                // The mover knows whether an assigned group is merely being moved.
+                List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
+                        .filter(row -> row.assignment() == null)
+                        .toList();
                 if (!groups.isEmpty()) {
                     warnings.add(RootRules.notReleased(learner, groups)
                             + ". Repair those groups. If its files are gone, remove it as lost");
@@ -169,17 +217,30 @@ public final class Placement {
         return protocol;
     }
 
-    /** Spreads the leaders of the groups that run here evenly over the hosts that keep up. Replies how many have moved. */
+    /** Spreads the leaders of all groups evenly over the hosts that keep up. Replies how many have moved. */
     public void balanceLeaders(long deadlineNanos, Reply<Integer> reply) {
-        List<HostedMembership> running = List.copyOf(protocols);
-        if (!running.isEmpty()) {
-            Balancing balancing = new Balancing(running.size(), reply);
-            running.forEach(group ->
-                    group.balance(deadlineNanos, balancing.replyOf(group.row().name())));
-        } else if (catalogue.state().groups().isEmpty()) {
-            reply.done(0);
-        } else {
+        List<Long> others = catalogue.state().hasAssignments()
+                ? hosts.get().table().members().keySet().stream()
+                        .filter(id -> id != root.id())
+                        .toList()
+                : List.of();
+        List<HostedMembership> own = protocols.stream()
+                .filter(group -> group.row().assignment() == null || group.leads())
+                .toList();
+        if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
             reply.failed(Replies.refused(Ids.nameOf(root.id()) + " runs no replica; ask a host that votes"));
+            return;
         }
+        Balancing balancing = new Balancing(own.size() + others.size(), reply);
+        balancing.balance(own, deadlineNanos);
+        others.forEach(id -> balancing.ask(context, id, deadlineNanos - resources.timing.nanoTime()));
+    }
+
+    /** The same for another host's request: only for the assigned groups that this one leads. */
+    public void balanceOwnLeaders(long deadlineNanos, Reply<Integer> reply) {
+        List<HostedMembership> own = protocols.stream()
+                .filter(group -> group.row().assignment() != null && group.leads())
+                .toList();
+        new Balancing(own.size(), reply).balance(own, deadlineNanos);
     }
 }

@@ -3,6 +3,7 @@ package dev.coracle.internal.placement;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
@@ -47,6 +48,13 @@ public final class RootRules extends NativeLeaderRules {
 
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
+        int hosts = members.table().members().size();
+        if (hosts >= CatalogueState.MAX_HOSTS
+                && !members.configuration().contains(id)
+                && catalogue.state().hasAssignments()) {
+            return "hosts: the cluster has " + hosts + ", and groups are placed on at most " + CatalogueState.MAX_HOSTS
+                    + "; remove one first";
+        }
         return id == ReplicaRow.hostOf(id)
                 ? super.additionRefusal(id, address, members)
                 : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaRow.MAX_HOST_ID + " for a host";
@@ -55,6 +63,24 @@ public final class RootRules extends NativeLeaderRules {
     @Override
     public boolean releasesVoters() {
         return true;
+    }
+
+    @Override
+    public @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
+        CatalogueState state = catalogue.state();
+        for (long id : ids) {
+            for (GroupRow row : state.groupsOn(id)) {
+                Assignment assignment = row.assignment();
+                if (assignment != null && assignment.replicas() > remainingVoters.size()) {
+                    return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
+                            + Ids.nameOf(id) + " there would be " + remainingVoters.size()
+                            + ". Add a host first, or give its type fewer replicas. If the host's files are gone, remove it as lost";
+                } else if (assignment != null && state.paused()) {
+                    return "moves are paused, so " + Ids.nameOf(id) + " cannot give up its replicas; resume them first";
+                }
+            }
+        }
+        return null;
     }
 
     @Override
@@ -113,7 +139,7 @@ public final class RootRules extends NativeLeaderRules {
 
     private static String stillNeeded(long host, List<GroupRow> groups) {
         return notReleased(host, groups)
-                + ". Keep it running, and repeat the request. If a group cannot do without that replica,"
+                + ". Keep it running, and repeat the request; `cluster placement` shows the moves. If a group cannot do without that replica,"
                 + " repair its other replicas or add a host; or promote " + Ids.nameOf(host) + " to keep it."
                 + " If its files are gone, remove it as lost";
     }

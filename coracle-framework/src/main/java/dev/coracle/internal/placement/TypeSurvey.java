@@ -3,24 +3,30 @@ package dev.coracle.internal.placement;
 import dev.coracle.Caller;
 import dev.coracle.GroupStatus;
 import dev.coracle.World;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.HostStatusCall;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
  * Asks the voters of the root group which types they have. The first members of a new group are all those voters, and it never
  * elects a leader unless a majority of them can run it.
  */
-public final class TypeSurvey {
+public final class TypeSurvey implements Drafter {
     /** Begins the reason why a replica does not start. NB: released hosts say that they lack a type only by these words. */
     public static final String MISSING_TYPE = "this host has no type";
 
@@ -29,7 +35,7 @@ public final class TypeSurvey {
      *
      * @param types those of each voter that has answered, by its id
      */
-    record Answers(List<Long> voters, Map<Long, Set<String>> types) {
+    private record Answers(List<Long> voters, Map<Long, Set<String>> types) {
         boolean majorityHas(String type) {
             return types.values().stream().filter(known -> known.contains(type)).count() > voters.size() / 2;
         }
@@ -56,12 +62,37 @@ public final class TypeSurvey {
         timeout = Duration.ofNanos(timing.requestNanos());
     }
 
+    @Override
+    public void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next) {
+        Set<String> types = missing.declarations().stream()
+                .map(declared -> declared.traits().type())
+                .collect(Collectors.toSet());
+        var unused = ask(state.hosts(), types).thenAccept(answers -> next.accept(draft(missing, answers)));
+    }
+
+    private static Draft draft(CatalogueCommand.Declare missing, Answers answers) {
+        List<Declaration> possible = new ArrayList<>();
+        Map<String, List<Long>> lacking = new TreeMap<>();
+        for (Declaration declared : missing.declarations()) {
+            String type = declared.traits().type();
+            if (answers.majorityHas(type)) {
+                possible.add(declared);
+            } else if (!answers.lacking(type).isEmpty()) {
+                lacking.put(type, answers.lacking(type));
+            }
+        }
+        return new Draft(
+                possible.isEmpty() ? null : new CatalogueCommand.Declare(possible, missing.seed()),
+                lacking,
+                "too few hosts answer");
+    }
+
     /**
      * Completes on the worker when a majority has all the types, or all voters have answered or failed. Called on the worker.
      *
      * @param wanted types that this host has
      */
-    CompletableFuture<Answers> ask(List<Long> voters, Set<String> wanted) {
+    private CompletableFuture<Answers> ask(List<Long> voters, Set<String> wanted) {
         CompletableFuture<Answers> result = new CompletableFuture<>();
         Map<Long, Set<String>> types = new HashMap<>();
         Set<Long> pending = new HashSet<>(voters);

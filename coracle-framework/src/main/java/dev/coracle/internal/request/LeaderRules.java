@@ -34,6 +34,11 @@ public interface LeaderRules {
         return false;
     }
 
+    /** The reason why these voters could not be released while only some others vote, or null if they could. */
+    default @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
+        return null;
+    }
+
     /** Replies once nothing depends on these members, which do not vote, so that they may stop. Does not block. */
     default void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
         reply.done(Done.DONE);

@@ -98,7 +98,7 @@ public final class CallKind {
     /** Returns a host's {@code HostStatus}. */
     public static final int HOST_STATUS = 71;
 
-    /** Spreads the groups' leaders over the hosts, and returns how many have moved. */
+    /** Spreads the groups' leaders over the hosts, and returns how many have moved. A flag limits it to the assigned groups that the receiver leads. */
     public static final int BALANCE_LEADERS = 72;
 
     /** Starts the receiver's stopped replica of a group again. The reply is empty. */
@@ -115,6 +115,18 @@ public final class CallKind {
 
     /** A step of a backup whose groups are cut at one moment. */
     public static final int GROUP_CUT = 77;
+
+    /** Returns a host's {@code HostProfile}. */
+    public static final int HOST_PROFILE = 90;
+
+    /** Returns a {@code PlacementStatus}. */
+    public static final int PLACEMENT = 91;
+
+    /** Begins to move a replica from one host to another. The reply is empty. */
+    public static final int MOVE_REPLICA = 92;
+
+    /** Pauses or resumes the planning of moves. The reply is empty. */
+    public static final int PAUSE_MOVES = 93;
 
     /** Replicates a command with a key. */
     public static final int PROPOSE_WITH_KEY = 80;

@@ -46,7 +46,7 @@ public record GroupLocations(List<Location> found, boolean complete) {
         ByteWriter out = new ByteWriter().bool(complete).int32(found.size());
         for (Location location : found) {
             ByteWriter entry = new ByteWriter().int64(location.leaderHost).int32(location.shards);
-            location.row.write(entry);
+            location.row.forClients().write(entry);
             out.bytes(entry.toByteArray());
         }
         return out.toByteArray();

@@ -165,6 +165,14 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** The limit on the pending events and messages, on the timers, and on the keys; 0 for a share of the heap. */
     public long maxEffectBytes;
 
+    /** The number of replicas of a type; 0 for one on every host. */
+    public int replicas;
+
+    /** A host's zone, and the zone in which it wants the leaders; empty for none. */
+    public String zone = "";
+
+    public String leaderZone = "";
+
     public Duration keepKeys = Duration.ofMinutes(10);
 
     /** Refuses commands before they enter the log. */

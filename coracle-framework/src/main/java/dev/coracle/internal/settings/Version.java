@@ -32,7 +32,7 @@ public record Version(int level, boolean onDisk, int application) {
     public static final int FLAGGED_LEVEL = 5;
 
     /** The level of this code. */
-    public static final int LEVEL = 6;
+    public static final int LEVEL = 7;
 
     /** The number that stands for level 3 on disk where there is no flag. */
     public static final int STATED_ON_DISK = 4;
@@ -42,6 +42,9 @@ public record Version(int level, boolean onDisk, int application) {
 
     /** What effects and keys need. */
     public static final Version EFFECTS = new Version(6, false, 0);
+
+    /** What hosts need to run groups on only some of them. */
+    public static final Version PLACEMENT = new Version(7, false, 0);
 
     /** What hosts and their groups require from their first entry. It is part of their snapshots, so it never changes. */
     public static Version ofHosts(boolean onDisk) {

@@ -3,6 +3,9 @@ package dev.coracle.internal.world;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.coracle.Heap;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
 
 /** Asks the virtual machine about its heap. */
 final class RealHeap {
@@ -27,6 +30,23 @@ final class RealHeap {
         } catch (LinkageError | InternalError | RuntimeException e) {
             // The module jdk.management is missing, or this is not HotSpot.
             return new Heap(maxBytes, false, SMALL_REGION_BYTES);
+        }
+    }
+
+    /** A pool's use after its last collection may be long outdated, so its present use counts if that is less. */
+    static long liveBytes() {
+        try {
+            long bytes = 0;
+            for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+                MemoryUsage collected = pool.getType() == MemoryType.HEAP ? pool.getCollectionUsage() : null;
+                bytes += collected == null
+                        ? 0
+                        : Math.min(collected.getUsed(), pool.getUsage().getUsed());
+            }
+            return bytes;
+        } catch (LinkageError | InternalError | RuntimeException e) {
+            // The module java.management is missing.
+            return 0;
         }
     }
 

@@ -59,6 +59,11 @@ public final class RealThreads implements World.Threads {
     }
 
     @Override
+    public long liveHeapBytes() {
+        return RealHeap.liveBytes();
+    }
+
+    @Override
     public World.Worker worker(String name) {
         return worker(name, RealWorker.logging(name));
     }

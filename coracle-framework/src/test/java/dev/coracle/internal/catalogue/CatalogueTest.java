@@ -10,9 +10,10 @@ import dev.coracle.raft.ConfState;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -88,8 +89,8 @@ class CatalogueTest {
         pairs.values().forEach(count -> assertEquals(20, count));
     }
 
-    private static byte[] fixture(String name) throws IOException {
-        try (InputStream in = CatalogueTest.class.getResourceAsStream("/catalogue-1/" + name)) {
+    private static byte[] fixture(int version, String name) throws IOException {
+        try (InputStream in = CatalogueTest.class.getResourceAsStream("/catalogue-" + version + "/" + name)) {
             return in.readAllBytes();
         }
     }
@@ -97,17 +98,68 @@ class CatalogueTest {
     @Test
     void readsAndWritesItsFixtures() throws IOException {
         Catalogue restored = new Catalogue();
-        restored.restore(new ByteArrayInputStream(fixture("snapshot")));
+        restored.restore(new ByteArrayInputStream(fixture(1, "snapshot")));
         assertEquals(sample(), restored.state());
-        assertArrayEquals(fixture("snapshot"), restored.state().encode());
-        assertEquals(DECLARE, CatalogueCommand.CODEC.decode(fixture("declare")));
-        assertEquals(FORGET, CatalogueCommand.CODEC.decode(fixture("forget")));
+        assertArrayEquals(fixture(1, "snapshot"), restored.state().encode());
+        assertEquals(DECLARE, CatalogueCommand.CODEC.decode(fixture(1, "declare")));
+        assertEquals(FORGET, CatalogueCommand.CODEC.decode(fixture(1, "forget")));
+    }
+
+    /** Applies one command of each kind that needs the level of placement, and returns them. */
+    private List<CatalogueCommand> assign() {
+        sample();
+        List<CatalogueCommand> commands = new ArrayList<>();
+        Consumer<CatalogueCommand> apply = command -> {
+            assertEquals(Catalogue.ACCEPTED, catalogue.apply(command));
+            commands.add(command);
+        };
+        apply.accept(new CatalogueCommand.Place(
+                new CatalogueCommand.Declare(List.of(new Declaration("few", 0, COUNTER, 0)), 9),
+                Map.of("few", new Arrangement(List.of(1L, 2L), new Assignment(2, 2, 2, 0)))));
+        apply.accept(move(4));
+        apply.accept(new CatalogueCommand.Settle(List.of(new CatalogueCommand.Settle.Report("few", 13, true))));
+        apply.accept(new CatalogueCommand.Pause(true));
+        return commands;
+    }
+
+    private CatalogueCommand move(long target) {
+        return new CatalogueCommand.Rearrange(List.of(new CatalogueCommand.Rearrange.Step(
+                catalogue.state().group("few"),
+                new Arrangement(List.of(2L, target), new Assignment(2, 2, 2, target)))));
+    }
+
+    /** The files of {@code catalogue-2} were written when assignments were introduced. Never write them again. */
+    @Test
+    void readsAndWritesItsFixturesWithAssignments() throws Exception {
+        List<CatalogueCommand> commands = assign();
+        for (int i = 0; i < commands.size(); i++) {
+            assertEquals(commands.get(i), CatalogueCommand.CODEC.decode(fixture(2, "command-" + i)));
+        }
+        assertEquals(catalogue.state(), CatalogueState.decode(fixture(2, "snapshot")));
+        assertArrayEquals(fixture(2, "snapshot"), catalogue.state().encode());
+        assertEquals(
+                List.of(new ReplicaRow(2, 14, false), new ReplicaRow(1L << 32 | 4, 15, false)),
+                catalogue.state().group("few").replicas());
+    }
+
+    @Test
+    void aStepForAnotherRowOrForAHostThatDoesNotVoteChangesNothing() {
+        CatalogueCommand outdated = assign().get(1);
+        CatalogueState before = catalogue.state();
+        assertTrue(catalogue.apply(outdated).contains("changed meanwhile"));
+        assertTrue(catalogue.apply(move(3)).contains("changed meanwhile"));
+        assertEquals(before, catalogue.state());
+
+        voters(1L, 5L);
+        assertEquals(before.group("few"), catalogue.state().group("few"));
     }
 
     @Test
     void mutatedBytesAreReadOrRefused() {
         Mutations mutations = new Mutations("the catalogue", 1);
-        mutations.read(sample().encode(), 3_000, 1 << 20, bytes -> {
+        List<CatalogueCommand> commands = new ArrayList<>(assign());
+        commands.addAll(List.of(DECLARE, FORGET));
+        mutations.read(catalogue.state().encode(), 3_000, 1 << 20, bytes -> {
             try {
                 CatalogueState read = CatalogueState.decode(bytes);
                 assertEquals(read, CatalogueState.decode(read.encode()));
@@ -116,7 +168,7 @@ class CatalogueTest {
                 return false;
             }
         });
-        for (CatalogueCommand command : List.of(DECLARE, FORGET)) {
+        for (CatalogueCommand command : commands) {
             mutations.read(CatalogueCommand.CODEC.encode(command), 3_000, 1 << 22, bytes -> {
                 CatalogueCommand read;
                 try {
@@ -124,7 +176,7 @@ class CatalogueTest {
                 } catch (IllegalArgumentException e) {
                     return false;
                 }
-                assertTrue(Arrays.equals(bytes, CatalogueCommand.CODEC.encode(read)));
+                assertEquals(read, CatalogueCommand.CODEC.decode(CatalogueCommand.CODEC.encode(read)));
                 catalogue.apply(read);
                 return true;
             });

@@ -54,7 +54,8 @@ public final class Backend {
             member = hosted.local()
                     .orElseThrow(() -> new IllegalStateException(
                             "store: this host's replica must run, but has not started yet or has stopped; wait for"
-                                    + " RaftHost.awaitLeaders, or see RaftHost.status(Store.GROUP) for the reason"));
+                                    + " RaftHost.awaitLeaders, or see RaftHost.status(Store.GROUP) for the reason. If the store's type has a number of replicas,"
+                                    + " only the hosts that have one can serve etcd's API"));
             raft = member.member().orElseThrow();
             ended = CompletableFuture.anyOf(raft.stopped(), hosted.closed());
         } else {

@@ -1,0 +1,29 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.List;
+
+/**
+ * Where a group is to run. Its replicas on all other hosts leave.
+ *
+ * @param hosts ascending. They include the assignment's leader, and its target if it has one
+ */
+public record Arrangement(List<Long> hosts, Assignment assignment) {
+    public Arrangement {
+        hosts = hosts.stream().distinct().sorted().toList();
+        if (!hosts.contains(assignment.leader())
+                || (assignment.target() != 0 && !hosts.contains(assignment.target()))) {
+            throw new IllegalArgumentException("hosts: " + hosts + " must include those of " + assignment);
+        }
+    }
+
+    void write(ByteWriter out) {
+        assignment.write(out.ids(hosts));
+    }
+
+    static Arrangement read(ByteReader in) throws MalformedException {
+        return new Arrangement(in.ids("hosts"), Assignment.read(in));
+    }
+}

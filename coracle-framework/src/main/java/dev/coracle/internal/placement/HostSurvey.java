@@ -1,0 +1,99 @@
+package dev.coracle.internal.placement;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.planning.HostProfile;
+import dev.coracle.internal.planning.Survey;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.Membership;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Asks all hosts for their profiles. A round does not wait for a host that was silent in the one before. Confined to the root group's worker. */
+final class HostSurvey {
+    private final long ownId;
+    private final Supplier<HostProfile> own;
+    private final Supplier<Membership> membership;
+    private final GroupContacts contacts;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Duration timeout;
+
+    /** The hosts whose last call has failed, each with whether another is under way. */
+    private final Map<Long, Boolean> silent = new HashMap<>();
+
+    private final Map<Long, String> zones = new HashMap<>();
+
+    HostSurvey(
+            long ownId,
+            Supplier<HostProfile> own,
+            Supplier<Membership> membership,
+            GroupContacts contacts,
+            Caller caller,
+            World.Worker worker,
+            Timing timing) {
+        this.ownId = ownId;
+        this.own = own;
+        this.membership = membership;
+        this.contacts = contacts;
+        this.caller = caller;
+        this.worker = worker;
+        timeout = Duration.ofNanos(Math.min(2 * timing.electionNanos(), timing.requestNanos() / 2));
+    }
+
+    /** Calls {@code next} on the worker. */
+    void ask(Consumer<Survey> next) {
+        List<Long> members = List.copyOf(membership.get().table().members().keySet());
+        silent.keySet().retainAll(members);
+        zones.keySet().retainAll(members);
+        Map<Long, HostProfile> profiles = new TreeMap<>();
+        List<CompletableFuture<?>> awaited = new ArrayList<>();
+        for (long id : members) {
+            Boolean isAsked = silent.get(id);
+            if (isAsked == null) {
+                awaited.add(ask(id, profiles));
+            } else if (!isAsked) {
+                silent.put(id, true);
+                var unused = ask(id, profiles);
+            }
+        }
+        var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> worker.execute(() -> {
+                    profiles.put(ownId, own.get());
+                    profiles.forEach((id, profile) -> zones.put(id, profile.zone()));
+                    next.accept(new Survey(members, Map.copyOf(profiles), Map.copyOf(zones)));
+                }));
+    }
+
+    private CompletableFuture<Done> ask(long id, Map<Long, HostProfile> profiles) {
+        if (id == ownId) {
+            return CompletableFuture.completedFuture(Done.DONE);
+        }
+        String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
+        return Calls.send(caller, 0, address, CallKind.HOST_PROFILE, new byte[0], timeout)
+                .thenApply(Calls.decoding(address, HostProfile::decode))
+                .handleAsync(
+                        (profile, error) -> {
+                            if (error == null && profile.id() == id) {
+                                silent.remove(id);
+                                profiles.put(id, profile);
+                            } else {
+                                silent.put(id, false);
+                            }
+                            return Done.DONE;
+                        },
+                        worker::execute);
+    }
+}

@@ -1,0 +1,237 @@
+package dev.coracle.internal.placement;
+
+import dev.coracle.PlacementStatus;
+import dev.coracle.RaftException;
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.planning.Overview;
+import dev.coracle.internal.planning.Planner;
+import dev.coracle.internal.planning.Survey;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Logs the planner's steps while this host leads the root group, and serves operators' requests about moves. A new leader needs nothing
+ * of its predecessor but the catalogue. Confined to the root group's worker, except for the public methods.
+ */
+public final class Mover {
+    /** After so many election timeouts of trouble at its target, a move is undone. A restart should be quicker. */
+    private static final int PATIENCE_TIMEOUTS = 20;
+
+    /** For so many election timeouts that host then gets no replica, or a state that does not fit would be sent again and again. */
+    private static final int AVOIDED_TIMEOUTS = 120;
+
+    private static final int MAX_WARNINGS = 3;
+
+    private final Supplier<CatalogueState> catalogue;
+    private final NodeSlot root;
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final HostSurvey survey;
+    private final World.Worker worker;
+    private final Timing timing;
+
+    /** Whether a type of this host has a number of replicas. */
+    private final boolean hasWishes;
+
+    /** Since when the target of a group's move has had trouble, by the id of the group. */
+    private final Map<Long, Long> troubleNanos = new HashMap<>();
+
+    /** Until when a host gets no replica, by its id. */
+    private final Map<Long, Long> avoidedNanos = new HashMap<>();
+
+    private boolean started;
+
+    /** Whether a round is under way, and whether the catalogue has changed since that began. */
+    private boolean busy;
+
+    private boolean outdated;
+    private volatile List<String> warnings = List.of();
+
+    Mover(
+            Supplier<CatalogueState> catalogue,
+            NodeSlot root,
+            CommandSender<CatalogueCommand, String> commands,
+            HostSurvey survey,
+            World.Worker worker,
+            Timing timing,
+            boolean hasWishes) {
+        this.catalogue = catalogue;
+        this.root = root;
+        this.commands = commands;
+        this.survey = survey;
+        this.worker = worker;
+        this.timing = timing;
+        this.hasWishes = hasWishes;
+    }
+
+    List<String> warnings() {
+        return warnings;
+    }
+
+    /** Called when the catalogue may have changed. A cluster without assignments or wishes for them does nothing. */
+    void check() {
+        if (!started && (hasWishes || catalogue.get().hasAssignments())) {
+            started = true;
+            // Hosts come and go without a change of the catalogue.
+            worker.repeat(this::check, timing.electionNanos());
+        }
+        if (busy) {
+            outdated = true;
+        } else if (started && root.leader() == root.id()) {
+            busy = true;
+            outdated = false;
+            survey.ask(this::plan);
+        } else {
+            troubleNanos.clear();
+            warnings = List.of();
+        }
+    }
+
+    private void plan(Survey answers) {
+        Overview overview = overview(answers);
+        List<String> obstacles = overview.obstacles();
+        warnings = obstacles.size() <= MAX_WARNINGS
+                ? obstacles
+                : List.of(
+                        obstacles.get(0),
+                        obstacles.size() - 1
+                                + " more obstacles keep groups from their hosts; `cluster placement` lists them");
+        List<Rearrange.Step> steps = overview.plan().due();
+        if (steps.isEmpty() || overview.state().paused()) {
+            endRound();
+        } else {
+            // The next round plans again whatever the outcome.
+            var unused = commands.propose(new Rearrange(steps), commands.timeout())
+                    .whenComplete((result, error) -> worker.execute(this::endRound));
+        }
+    }
+
+    /** The pause lets the changes of several groups share a round. */
+    private void endRound() {
+        worker.schedule(
+                () -> {
+                    busy = false;
+                    if (outdated) {
+                        check();
+                    }
+                },
+                timing.tickNanos() / 2);
+    }
+
+    private Overview overview(Survey answers) {
+        CatalogueState state = catalogue.get();
+        Set<Long> failed = root.leader() == root.id() ? failedMoves(state, answers) : Set.of();
+        return new Overview(state, answers, planner(state, answers).plan(failed));
+    }
+
+    private Planner planner(CatalogueState state, Survey answers) {
+        long nowNanos = timing.nanoTime();
+        avoidedNanos.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
+        return new Planner(state, answers, avoidedNanos.keySet());
+    }
+
+    private Set<Long> failedMoves(CatalogueState state, Survey answers) {
+        long nowNanos = timing.nanoTime();
+        Set<Long> troubled = new HashSet<>();
+        Set<Long> failed = new HashSet<>();
+        for (GroupRow row : state.groups().values()) {
+            if (Overview.troubleOfMove(row, answers) != null) {
+                troubled.add(row.id());
+                if (nowNanos - troubleNanos.computeIfAbsent(row.id(), id -> nowNanos)
+                        >= PATIENCE_TIMEOUTS * timing.electionNanos()) {
+                    failed.add(row.id());
+                    if (answers.answers(row.target())) {
+                        avoidedNanos.put(row.target(), nowNanos + AVOIDED_TIMEOUTS * timing.electionNanos());
+                    }
+                }
+            }
+        }
+        troubleNanos.keySet().retainAll(troubled);
+        return failed;
+    }
+
+    // ---- operators' requests
+
+    /** Replies also without a majority of the hosts, and then says so. */
+    public void status(Reply<PlacementStatus> reply) {
+        survey(reply, (answers, doubts) -> reply.done(overview(answers).status(doubts)));
+    }
+
+    /** Replies once the move has begun. */
+    public void move(String group, long from, long to, Reply<Done> reply) {
+        survey(reply, (answers, doubts) -> {
+            CatalogueState state = catalogue.get();
+            GroupRow row = state.group(group);
+            try {
+                if (!doubts.isEmpty()) {
+                    reply.failed(Replies.refused(doubts.get(0)));
+                } else if (row == null) {
+                    reply.failed(Replies.refused(
+                            "there is no such group; the name of a shard ends with its number, as in carts/0"));
+                } else {
+                    propose(new Rearrange(List.of(planner(state, answers).move(row, from, to))), reply);
+                }
+            } catch (IllegalArgumentException impossible) {
+                reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
+            }
+        });
+    }
+
+    /** Stops or resumes the planning of moves. */
+    public void setPaused(boolean paused, Reply<Done> reply) {
+        propose(new CatalogueCommand.Pause(paused), reply);
+    }
+
+    /** Catches up with the root group first. If that fails, {@code next} gets the reason. */
+    private void survey(Reply<?> reply, BiConsumer<Survey, List<String>> next) {
+        RaftNode node = root.get();
+        if (node == null || root.hasStopped()) {
+            reply.failed(root.notRunning());
+            return;
+        }
+        Consumer<List<String>> ask =
+                doubts -> worker.execute(() -> survey.ask(answers -> next.accept(answers, doubts)));
+        node.read(
+                timing.nanoTime() + timing.requestNanos() / 4,
+                Replies.of(
+                        index -> ask.accept(List.of()),
+                        failure -> ask.accept(
+                                List.of(
+                                        Ids.nameOf(root.id())
+                                                + " reaches no majority of the hosts, so its list of groups may be out of date, and nothing can move"))));
+    }
+
+    private void propose(CatalogueCommand command, Reply<Done> reply) {
+        var unused = commands.propose(command, commands.timeout()).whenComplete((result, error) -> {
+            if (error != null) {
+                boolean unknown = RaftException.of(error).certainty() == RaftException.Certainty.UNKNOWN;
+                reply.failed(Replies.failure(
+                        unknown ? Failure.Kind.UNKNOWN : Failure.Kind.REFUSED_CONFIG, Calls.text(error)));
+            } else if (result.equals(Catalogue.ACCEPTED)) {
+                reply.done(Done.DONE);
+            } else {
+                reply.failed(Replies.refused(result));
+            }
+        });
+    }
+}

@@ -1,0 +1,95 @@
+package dev.coracle.internal.planning;
+
+import dev.coracle.PlacementStatus;
+import dev.coracle.internal.catalogue.Assignment;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Describes the catalogue, the hosts' answers and the plan for operators. */
+public record Overview(CatalogueState state, Survey survey, Plan plan) {
+    /** @param doubts further obstacles */
+    public PlacementStatus status(List<String> doubts) {
+        return new PlacementStatus(
+                state.paused(),
+                survey.members().stream().map(this::host).toList(),
+                state.groups().values().stream().map(this::group).toList(),
+                state.groups().values().stream()
+                        .filter(row -> row.target() != 0 || !row.hosts(true).isEmpty())
+                        .map(row -> new PlacementStatus.Move(row.name(), row.hosts(true), row.target()))
+                        .toList(),
+                planned(),
+                Stream.concat(doubts.stream(), obstacles().stream()).toList());
+    }
+
+    /** Why groups are not where they should be, a sentence each. */
+    public List<String> obstacles() {
+        List<String> obstacles = new ArrayList<>();
+        int waiting = state.paused() ? planned().size() : 0;
+        if (waiting > 0) {
+            obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
+        }
+        for (GroupRow row : state.groups().values()) {
+            String trouble = troubleOfMove(row, survey);
+            if (row.assignment() != null
+                    && row.replicas().stream().noneMatch(replica -> survey.answers(replica.host()))) {
+                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + hostsOf(row));
+            } else if (trouble != null) {
+                obstacles.add("the move of \"" + row.name() + "\" is undone unless this ends soon: " + trouble);
+            }
+        }
+        obstacles.addAll(plan.obstacles());
+        return obstacles;
+    }
+
+    /** Why a group's move cannot go on at its target; null if it can, or there is none. */
+    public static @Nullable String troubleOfMove(GroupRow row, Survey survey) {
+        if (row.target() == 0) {
+            return null;
+        }
+        String refusal = survey.refusal(row.target(), row.traits().type());
+        return refusal != null || survey.runs(row.target(), row) ? refusal : "its new replica has stopped";
+    }
+
+    private PlacementStatus.Host host(long id) {
+        HostProfile profile = survey.profiles().get(id);
+        String problem = profile == null ? "it does not answer" : profile.shortage();
+        return new PlacementStatus.Host(
+                id,
+                survey.zoneOf(id),
+                state.groupsOn(id).size(),
+                profile == null ? 0 : profile.leading().size(),
+                problem.isEmpty() && !state.hosts().contains(id) ? "it does not vote" : problem);
+    }
+
+    private PlacementStatus.Group group(GroupRow row) {
+        Assignment assignment = row.assignment();
+        return new PlacementStatus.Group(
+                row.name(), assignment == null ? 0 : assignment.replicas(), hostsOf(row), survey.leaderOf(row));
+    }
+
+    private static List<Long> hostsOf(GroupRow row) {
+        return row.replicas().stream().map(ReplicaRow::host).toList();
+    }
+
+    /** Leaves out the steps that change no hosts. */
+    private List<PlacementStatus.Move> planned() {
+        return Stream.concat(plan.due().stream(), plan.later().stream())
+                .filter(step ->
+                        !step.arrangement().hosts().equals(step.expected().hosts(false)))
+                .map(Overview::move)
+                .toList();
+    }
+
+    private static PlacementStatus.Move move(Rearrange.Step step) {
+        List<Long> from = new ArrayList<>(hostsOf(step.expected()));
+        from.removeAll(step.arrangement().hosts());
+        return new PlacementStatus.Move(
+                step.expected().name(), from, step.arrangement().assignment().target());
+    }
+}

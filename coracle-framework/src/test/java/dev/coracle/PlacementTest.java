@@ -1,0 +1,161 @@
+package dev.coracle;
+
+import static dev.coracle.Cluster.until;
+import static dev.coracle.Hosts.PATIENCE;
+import static dev.coracle.Hosts.SUM;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Groups with a number of replicas on real hosts. The simulation has them under faults. */
+@Timeout(120)
+class PlacementTest {
+    private static final int SHARDS = 4;
+
+    private Hosts hosts;
+    private HostClient client;
+
+    @BeforeEach
+    void prepare(@TempDir Path directory) {
+        hosts = new Hosts(directory);
+        client = HostClient.builder()
+                .addresses(hosts.address(1))
+                .requestTimeout(PATIENCE)
+                .open();
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        hosts.close();
+    }
+
+    private static RaftHostBuilder declare(RaftHostBuilder builder) {
+        return builder.shards("sums", SUM.replicas(3), SHARDS);
+    }
+
+    private RaftHost join(int number) throws Exception {
+        return hosts.start(number, declare(hosts.alone(number).join(hosts.address(1))));
+    }
+
+    private void awaitShares(Integer... replicas) {
+        until("the hosts have " + List.of(replicas), () -> {
+            PlacementStatus status = client.placement().join();
+            return status.isSettled()
+                    && status.hosts().stream()
+                            .map(PlacementStatus.Host::replicas)
+                            .toList()
+                            .equals(List.of(replicas));
+        });
+    }
+
+    private static List<Long> addToAll(Shards<Long, Long> shards, long number) {
+        return shards.all().stream().map(shard -> shard.propose(number).join()).toList();
+    }
+
+    @Test
+    void aFourthHostGetsItsShareAndTheFirstCanLeave() throws Exception {
+        hosts.startThree(PlacementTest::declare);
+        assertThat(addToAll(client.shards("sums", SUM), 1)).containsOnly(1L);
+        assertThatThrownBy(() -> client.drain(3).join())
+                .hasMessageContaining("needs 3 hosts")
+                .hasMessageContaining("Add a host first");
+
+        RaftHost fourth = join(4);
+        awaitShares(3, 3, 3, 3);
+        assertThat(addToAll(fourth.shards("sums", SUM), 1)).containsOnly(2L);
+        assertThat(fourth.groups()).hasSize(SHARDS);
+        assertThat(fourth.groups().keySet())
+                .filteredOn(group -> fourth.replica(group).isPresent())
+                .hasSize(3);
+        assertThat(fourth.status().groups()).hasSize(3);
+        until(
+                "all is well",
+                () -> MemberReport.problems(fourth.reports().join()).isEmpty());
+        assertThat(client.canStop(2).join().allowsRestart()).isTrue();
+
+        client.drain(1).join();
+        assertThat(addToAll(hosts.get(1).shards("sums", SUM), 1)).containsOnly(3L);
+        hosts.get(1).leave().join();
+        awaitShares(4, 4, 4);
+        assertThat(addToAll(client.shards("sums", SUM), 1)).containsOnly(4L);
+    }
+
+    @Test
+    @Tag("slow")
+    void anOperatorPausesTheMovesAndMovesAReplica() throws Exception {
+        hosts.startThree(PlacementTest::declare);
+        client.pauseMoves().join();
+        join(4);
+        until("a plan", () -> client.placement().join().planned().size() == 3);
+        assertThat(client.placement().join().obstacles())
+                .singleElement()
+                .asString()
+                .contains("paused");
+        assertThatThrownBy(() -> client.remove(2).join()).hasMessageContaining("resume them first");
+        assertThatThrownBy(() -> client.move("sums", 1, 4).join()).hasMessageContaining("no such group");
+        assertThatThrownBy(() -> client.move("sums/0", 1, 2).join()).hasMessageContaining("[1, 2, 3]");
+        assertThatThrownBy(() -> client.move("sums/0", 1, 9).join())
+                .hasMessageContaining("node 9 is none of the hosts");
+
+        client.move("sums/0", 1, 4).join();
+        until(
+                "the move",
+                () -> client.placement().join().groups().get(0).hosts().equals(List.of(2L, 3L, 4L)));
+        client.resumeMoves().join();
+        awaitShares(3, 3, 3, 3);
+    }
+
+    @Test
+    @Tag("slow")
+    void aHostBacksUpGroupsThatItLacksAndTheRestoredOneGrows() throws Exception {
+        hosts.startThree(PlacementTest::declare);
+        join(4);
+        awaitShares(3, 3, 3, 3);
+        addToAll(client.shards("sums", SUM), 7);
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        hosts.get(4).backup(backup);
+        hosts.close();
+
+        StoppedHost.restore(
+                hosts.directory(5), StoppedHost.Source.host(new ByteArrayInputStream(backup.toByteArray())));
+        RaftHost restored = hosts.start(5, declare(hosts.alone(5)));
+        assertThat(addToAll(restored.shards("sums", SUM), 1)).containsOnly(8L);
+        until(
+                "a warning",
+                () -> restored.memberStatus().join().warnings().toString().contains("1 of its 3 replicas"));
+        for (int number = 6; number <= 7; number++) {
+            hosts.start(number, declare(hosts.alone(number).join(hosts.address(5))));
+        }
+        until("three replicas", () -> restored.placement().join().isSettled());
+        Hosts.awaitVoters(restored, restored.members().stream().map(Member::id).toArray(Long[]::new));
+    }
+
+    @Test
+    void aClusterThatOnlyHasZonesKeepsItsLevel() throws Exception {
+        RaftHost host = hosts.start(1, hosts.alone(1).zone("a").group("sum", SUM));
+        host.awaitLeaders(PATIENCE).join();
+        assertThat(host.placement().join().hosts()).containsExactly(new PlacementStatus.Host(host.id(), "a", 1, 1, ""));
+        assertThatThrownBy(() -> client.move("sum", 1, 2).join()).hasMessageContaining("runs on every host");
+        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).doesNotContain("format=5");
+    }
+
+    @Test
+    void wrongSettingsAreRefused() {
+        assertThatThrownBy(() -> SUM.replicas(0)).hasMessage("replicas: 0 must be from 1 to 32");
+        assertThatThrownBy(() -> RaftHost.builder().zone("eu 1")).hasMessageStartingWith("zone: \"eu 1\" must have");
+        assertThatThrownBy(() -> declare(hosts.alone(1)).group("other", SUM).start())
+                .hasMessageContaining("another number of replicas");
+    }
+}
