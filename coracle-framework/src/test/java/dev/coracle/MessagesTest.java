@@ -9,6 +9,7 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.Publisher;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -243,6 +244,20 @@ class MessagesTest {
                     .isEqualTo(restored.client(pair.get(0), Scripted.TYPE)
                             .query("send")
                             .join());
+        }
+    }
+
+    @Test
+    void aHostWhoseReplicasKnowOfNoEffectsStillBacksUpAtOneMoment(@TempDir Path folder) throws Exception {
+        try (Hosts single = new Hosts(folder)) {
+            RaftHost host = single.start(1, single.alone(1).shards("s", Scripted.TYPE, 2));
+            host.awaitLeaders(Hosts.PATIENCE).join();
+            List.of("s/0", "s/1")
+                    .forEach(group -> host.replica(group).orElseThrow().close());
+
+            // Only the backup at one moment fails with these words.
+            assertThatThrownBy(() -> host.backup(OutputStream.nullOutputStream()))
+                    .hasMessageContaining("no host that was asked runs");
         }
     }
 }

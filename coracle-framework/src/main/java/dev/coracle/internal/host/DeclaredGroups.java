@@ -40,6 +40,8 @@ final class DeclaredGroups {
     /** The settings that have each type's codecs, by the name of the type. */
     private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
 
+    private boolean hasEffects;
+
     /** The types of which {@link #planFor} has warned. The root group's worker only. */
     private final Set<String> missingTypes = new HashSet<>();
 
@@ -62,6 +64,7 @@ final class DeclaredGroups {
             throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declared.name()
                     + "\" has another number of replicas than an earlier type of that name; give it a name of its own");
         }
+        hasEffects |= first.hasEffects();
         entries.add(new Declaration(
                 declared.name(), declared.shards(), new GroupTraits(type.name(), first.kind, first.isOnDisk()), 0));
         names.forEach(name -> plans.put(name, plan(type, name)));
@@ -90,6 +93,11 @@ final class DeclaredGroups {
     /** The number of replicas of each type, by its name; 0 for one on every host. */
     Map<String, Integer> replicas() {
         return replicas;
+    }
+
+    /** Whether the commands of any type have effects. */
+    boolean hasEffects() {
+        return hasEffects;
     }
 
     /** By the name of the group. */

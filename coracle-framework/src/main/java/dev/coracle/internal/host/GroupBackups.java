@@ -57,7 +57,7 @@ record GroupBackups(
     /** Reads linearizably, or a backup could miss a group that has acknowledged writes. */
     private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
-        boolean hasEffects = replicas.hasEffects();
+        boolean hasEffects = replicas.hasEffects() || (in.hasMore() && replicas.hasUnknownTypes());
         if (hasEffects && !in.hasMore()) {
             responder.refuse(
                     "the groups have effects, and this tool would not back them up at one moment: use that of the hosts' version");

@@ -167,7 +167,7 @@ final class GroupHosting implements Hosting {
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
         ReplicaSet replicas =
-                new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor);
+                new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor, declared.hasEffects());
         GroupReports reports = new GroupReports(resources.timer, world.clock());
         HostHealth health = new HostHealth(
                 root.node().id(),

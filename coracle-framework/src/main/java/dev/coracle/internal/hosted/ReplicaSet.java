@@ -30,6 +30,7 @@ public final class ReplicaSet {
     private final ReplicaFactory factory;
     private final HostFiles files;
     private final HostRecipients recipients;
+    private final boolean hasActiveTypes;
     private final Function<GroupRow, @Nullable GroupPlan> undeclared;
 
     /** By name. Changed while synchronized. */
@@ -46,14 +47,17 @@ public final class ReplicaSet {
      *
      * @param declared by the name of the group
      * @param undeclared plans a group that only other hosts declare; null if its type is missing here
+     * @param hasActiveTypes whether the commands of a declared group have effects
      */
     public ReplicaSet(
             NodeSlot root,
             ReplicaFactory factory,
             HostFiles files,
             Map<String, GroupPlan> declared,
-            Function<GroupRow, @Nullable GroupPlan> undeclared) {
+            Function<GroupRow, @Nullable GroupPlan> undeclared,
+            boolean hasActiveTypes) {
         this.root = root;
+        this.hasActiveTypes = hasActiveTypes;
         this.factory = factory;
         this.files = files;
         this.undeclared = undeclared;
@@ -106,13 +110,19 @@ public final class ReplicaSet {
         return slots.values().stream().filter(ReplicaSlot::concernsHost).toList();
     }
 
-    /** Whether any group may have sent a message. A replica that does not run, or lags, is assumed to if its hosts allow it. */
+    /** Whether a group may send messages. Its replica here may lag, so its type decides, or without that the cluster's level. */
     public boolean hasEffects() {
-        return factory.requiresEffects()
+        return hasActiveTypes
+                || (factory.requiresEffects() && hasUnknownTypes())
                 || slots.values().stream()
                         .map(ReplicaSlot::running)
                         .anyMatch(engine -> engine != null
                                 && engine.effects().state().origin().hasBegun());
+    }
+
+    /** Whether the catalogue has a group of a type that this host lacks, and so cannot judge. */
+    public boolean hasUnknownTypes() {
+        return slots.values().stream().anyMatch(ReplicaSlot::lacksType);
     }
 
     /** Null unless the group's replica {@linkplain ReplicaSlot#serving serves}. */

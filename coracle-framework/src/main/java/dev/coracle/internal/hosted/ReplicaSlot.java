@@ -273,6 +273,10 @@ public final class ReplicaSlot {
         return engine != null && engine.node().leader() == engine.node().id();
     }
 
+    boolean lacksType() {
+        return plan == null;
+    }
+
     /** False if the group runs on other hosts only. */
     public boolean concernsHost() {
         GroupRow current = row;
