@@ -62,6 +62,11 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates events, timers, messages and keys, on single members and on hosts.")
     private boolean effects;
 
+    @Option(
+            names = "--placement",
+            description = "Simulates hosts in zones, whose groups have three replicas that move.")
+    private boolean placement;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -123,6 +128,9 @@ final class SimulateCommand implements Callable<Integer> {
         require(
                 !effects || !(store || disk || pods || hosts),
                 "--effects: must not be given with --store, --disk, --pods or --hosts");
+        require(
+                !placement || !(store || disk || pods || hosts || effects),
+                "--placement: must not be given with --store, --disk, --pods, --hosts or --effects");
 
         Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
@@ -151,6 +159,9 @@ final class SimulateCommand implements Callable<Integer> {
     }
 
     private Simulation<?, ?, ?> chosenSimulation() {
+        if (placement) {
+            return Simulation.ofPlacement();
+        }
         if (effects) {
             return Simulation.ofEffects();
         }
@@ -228,6 +239,7 @@ final class SimulateCommand implements Callable<Integer> {
                 + (pods ? " --pods" : "")
                 + (hosts ? " --hosts" : "")
                 + (effects ? " --effects" : "")
+                + (placement ? " --placement" : "")
                 + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options

@@ -238,5 +238,17 @@ public enum Invariant {
     EFFECTS_BOUNDED,
 
     /** After the faults, all pending effects are carried out, also in a ring of full groups. */
-    EFFECTS_COMPLETE
+    EFFECTS_COMPLETE,
+
+    /** A voter leaves a group only while as many others vote as the group should have replicas, unless there were too few hosts. */
+    MOVES_ADD_FIRST,
+
+    /** After the faults, each group has its number of replicas, the hosts' shares are even, and nothing moves any more. */
+    PLACEMENT_SETTLES,
+
+    /** With three zones, each group with a number of replicas goes on without any one of them. */
+    ZONES_ARE_DISPENSABLE,
+
+    /** A host keeps no files of a replica that has moved away. */
+    MOVES_LEAVE_NOTHING
 }

@@ -142,6 +142,22 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
+     * Returns a simulation of up to nine hosts in up to three zones, whose groups have {@linkplain dev.coracle.GroupType#replicas
+     * numbers of replicas} that are moved during the faults. A quarter of the seeds run the groups of {@link #ofEffects}, and the others
+     * those of {@link #ofHosts()}.
+     */
+    public static Simulation<?, ?, ?> ofPlacement() {
+        return new Simulation<>(
+                (seed, options) -> seed % 4 == 3
+                        ? new EffectsRun(seed, options, true)
+                        : new HostRun<>(() -> new RegisterWorkload(100), seed, options, true, true),
+                EnumSet.allOf(Fault.class),
+                0,
+                Plan.ALL,
+                null);
+    }
+
+    /**
      * Like {@link #of}, but runs the workload on {@link dev.coracle.RaftHost}s, in a group and in a set of shards.
      *
      * @param workloads creates a new workload for each group of each run

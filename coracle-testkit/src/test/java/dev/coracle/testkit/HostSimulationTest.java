@@ -52,8 +52,9 @@ class HostSimulationTest {
     @Tag("long")
     void everyPublicCallAndEveryFaultOfHostsOccurs() {
         List<String> expected = PublicCalls.of(RaftHost.class, HostClient.class);
-        // The simulation of effects makes this one.
-        Set<String> calls = new TreeSet<>(Set.of("HostClient.effects/1"));
+        // The simulations of placement and of effects make these.
+        Set<String> calls = new TreeSet<>(PlacementSimulationTest.CALLS);
+        calls.add("HostClient.effects/1");
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
             faults.addAll(run(seed, calls).faults().keySet());

@@ -41,7 +41,8 @@ class HarnessBugsMachineryTest {
                 CheckpointBugs.ALL,
                 PodBugs.ALL,
                 HostBugs.ALL,
-                EffectBugs.ALL)) {
+                EffectBugs.ALL,
+                PlacementBugs.ALL)) {
             for (Mutant mutant : list) {
                 assertThat(mutant.plantIn(ProjectCopy.source(mutant.file()))).isNotEmpty();
                 assertThat(names.add(mutant.name())).as(mutant.name()).isTrue();

@@ -53,9 +53,7 @@ final class HarnessHunt {
                 Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))),
                 LongStream.concat(known, LongStream.rangeClosed(1, seeds)).distinct(),
                 counts,
-                EffectBugs.ALL.contains(mutant)
-                        ? "effects"
-                        : HostBugs.ALL.contains(mutant) ? "hosts" : simulationFor(mutant.file()));
+                simulationFor(mutant));
         if (found.isPresent()) {
             KNOWN.found(mutant, Long.toString(found.get().seed()));
         }
@@ -90,6 +88,15 @@ final class HarnessHunt {
             requireLoaded(copy, sources.keySet());
             return Optional.empty();
         }
+    }
+
+    private static String simulationFor(Mutant mutant) {
+        if (PlacementBugs.ALL.contains(mutant)) {
+            return "placement";
+        }
+        return EffectBugs.ALL.contains(mutant)
+                ? "effects"
+                : HostBugs.ALL.contains(mutant) ? "hosts" : simulationFor(mutant.file());
     }
 
     private static String simulationFor(String file) {

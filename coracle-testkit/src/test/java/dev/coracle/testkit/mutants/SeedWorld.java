@@ -18,6 +18,7 @@ public final class SeedWorld {
                 case "disk" -> Simulation.ofRegistersOnDisk();
                 case "pods" -> Simulation.ofPods();
                 case "hosts" -> Simulation.ofHosts();
+                case "placement" -> Simulation.ofPlacement();
                 case "effects" -> Simulation.ofEffects();
                 default -> Simulation.ofRegisters();
             };

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One group of a {@link HostCluster}. */
@@ -47,6 +48,9 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
 
     private final Map<RaftHostProcess, String> problems = new HashMap<>();
     private long groupId;
+
+    /** The numbers of replicas that hosts may want; 0 for one on every host. */
+    private Set<Integer> replicaCounts = Set.of(0);
 
     HostedGroup(
             Processes processes,
@@ -220,8 +224,42 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
                         process.process(), "RaftHost.restart/1", Timing.RECOVERY_LIMIT, () -> started.restart(name));
     }
 
-    /** Tells whether exactly the given hosts vote, and their replicas have applied all that is committed. */
+    public void setReplicaCounts(Set<Integer> counts) {
+        replicaCounts = counts;
+    }
+
+    /** Tells whether some hosts may have no replica. */
+    public boolean isAssigned() {
+        return !replicaCounts.equals(Set.of(0));
+    }
+
+    /** Returns those of some hosts that should have a replica: all, or those that the leader of an assigned group counts as voters. */
+    public List<Integer> among(List<Integer> hosts) {
+        RaftNode leading = isAssigned() && leader() >= 0 ? node(leader()) : null;
+        return leading == null
+                ? hosts
+                : hosts.stream()
+                        .filter(host ->
+                                leading.view().configuration().voters().contains(id(host)) && member(host) != null)
+                        .toList();
+    }
+
+    /** Tells whether the group has the right number of voters, all on the given hosts, and they have applied all that is committed. */
     public boolean isCaughtUpOn(List<Integer> hosts) {
+        if (replicaCounts.stream().anyMatch(count -> count > hosts.size())) {
+            // A host that no longer votes keeps its replica while no other can take it.
+            List<Integer> all =
+                    among(IntStream.range(0, processes.hosts()).boxed().toList());
+            if (all.containsAll(hosts) && isCaughtUpOnAll(all)) {
+                return true;
+            }
+        }
+        List<Integer> own = among(hosts);
+        return replicaCounts.stream().anyMatch(count -> own.size() == (count == 0 ? hosts.size() : count))
+                && isCaughtUpOnAll(own);
+    }
+
+    private boolean isCaughtUpOnAll(List<Integer> hosts) {
         int leader = leader();
         if (leader < 0) {
             return false;

@@ -41,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -93,6 +94,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private final Set<Long> everVoted = new HashSet<>();
     private final Set<Long> lostVote = new HashSet<>();
     private Runnable atHandover = () -> {};
+    private Consumer<List<Long>> atLostVote = remaining -> {};
 
     RaftGroup(Processes processes, CallTracker calls, ViolationSink violations, Codec<C> commands, Codec<R> results) {
         this.processes = processes;
@@ -330,6 +332,11 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return elections;
     }
 
+    /** Sets what is told the remaining voters whenever a member is first seen to have lost its vote. */
+    public void setAtLostVote(Consumer<List<Long>> action) {
+        atLostVote = action;
+    }
+
     /** Returns the members that became voters, and that no member has seen lose their votes. */
     public List<Long> unremovedVoters() {
         return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();
@@ -337,7 +344,9 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
 
     private void onVoters(List<Long> before, List<Long> now) {
         everVoted.addAll(now);
-        before.stream().filter(id -> !now.contains(id)).forEach(lostVote::add);
+        if (lostVote.addAll(before.stream().filter(id -> !now.contains(id)).toList())) {
+            atLostVote.accept(now);
+        }
     }
 
     /**

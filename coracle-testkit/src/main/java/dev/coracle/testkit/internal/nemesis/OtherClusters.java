@@ -51,6 +51,7 @@ public final class OtherClusters {
     private final ClusterKind kind;
     private final Runnable beforeReuse;
     private boolean hasOtherKind;
+    private int running;
 
     /**
      * Prepares to run extra clusters beside the cluster under test, but starts none yet.
@@ -122,6 +123,13 @@ public final class OtherClusters {
         });
     }
 
+    /** Lets time pass until all extra clusters have ended. A restored member would rightly stop one at its former address. */
+    public void awaitEnd() {
+        if (running > 0) {
+            processes.runUntil(() -> running == 0, CHECK_INTERVAL.multipliedBy(CHECKS + 1));
+        }
+    }
+
     private void openSession(SimProcess process, ClusterKind expected, List<String> addresses) {
         try (var client = RaftClient.builder(Codec.bytes(), Codec.bytes())
                 .kind(expected)
@@ -171,6 +179,7 @@ public final class OtherClusters {
             this.id = id;
             this.host = host;
             this.runs = runs;
+            running++;
             // Beside hosts, a cluster of the same kind is one of hosts too.
             this.isHost = !cluster.hostedGroups().isEmpty() && runs.equals(kind);
         }
@@ -193,6 +202,8 @@ public final class OtherClusters {
                     process.start(() -> run(process.world()));
                 }
                 processes.after(CHECK_INTERVAL, () -> supervise(checksLeft - 1));
+            } else {
+                running--;
             }
         }
 

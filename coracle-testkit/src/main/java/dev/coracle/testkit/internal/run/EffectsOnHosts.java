@@ -33,6 +33,7 @@ final class EffectsOnHosts implements EffectsShape {
     private final Processes processes;
     private final Choices choices;
     private final Layout layout;
+    private final @Nullable PlacementTrial placement;
     private final List<HostedGroup<Order, Long>> groups = new ArrayList<>();
     private final SimProcess outside;
     private @Nullable HostClient client;
@@ -42,22 +43,32 @@ final class EffectsOnHosts implements EffectsShape {
 
     private boolean backingUp;
 
-    EffectsOnHosts(Processes processes, Choices choices, SplittableRandom random) {
+    EffectsOnHosts(Processes processes, Choices choices, @Nullable PlacementTrial placement, SplittableRandom random) {
+        this.placement = placement;
         this.processes = processes;
         this.choices = choices;
         layout = choices.rules().layout();
-        cluster = new HostCluster(
-                processes,
-                (host, builder) -> builder.heartbeatTicks(3)
-                        .segmentBytes(16_384)
-                        .applicationVersion(choices.since())
-                        .publisher(Tally.TOPIC, choices.receiver().publisherOf(host)));
+        cluster = new HostCluster(processes, (host, builder) -> {
+            builder.heartbeatTicks(3)
+                    .segmentBytes(16_384)
+                    .applicationVersion(choices.since())
+                    .publisher(Tally.TOPIC, choices.receiver().publisherOf(host));
+            if (placement != null) {
+                // A host may lead the plain group without ever running a machine with effects, which would do this.
+                host.synchronizeCalendar();
+                placement.configure(processes.numberOf(host), builder);
+            }
+        });
         for (int number = 0; number < layout.groups(); number++) {
             HostedGroup<Order, Long> group = cluster.newGroup(layout.nameOf(number), Order.CODEC, Codec.int64());
             if (choices.onDisk() && number < layout.shards()) {
                 group.setDiskMachines(new DiskMachines(processes, random.split(), group::directory));
             }
             groups.add(group);
+        }
+        if (placement != null) {
+            placement.declare(Layout.SHARDS, groups.subList(0, layout.shards()));
+            placement.declare(Layout.PLAIN, groups.subList(layout.shards(), groups.size()));
         }
         cluster.declare(Layout.SHARDS, layout.shards(), host -> type(0));
         cluster.declare(Layout.PLAIN, 0, host -> type(layout.shards()));
@@ -77,6 +88,7 @@ final class EffectsOnHosts implements EffectsShape {
                 .catchUpEntries(choices.catchUpEntries())
                 .effectsSince(plain ? 0 : choices.since())
                 .keepKeys(choices.keepKeys());
+        type = placement == null ? type : placement.withReplicas(type);
         return choices.maxEffectBytes() == 0 ? type : type.maxEffectBytes(choices.maxEffectBytes());
     }
 

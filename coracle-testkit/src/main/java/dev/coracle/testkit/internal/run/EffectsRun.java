@@ -12,6 +12,7 @@ import dev.coracle.testkit.internal.application.Releases;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
@@ -35,6 +36,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Runs one seed of events, timers, messages and keys: on single members or on hosts, on the heap or on disk. */
 public final class EffectsRun implements SeedRun {
@@ -63,12 +65,21 @@ public final class EffectsRun implements SeedRun {
     private final RunSteps steps;
     private final Operator operator;
     private final Nemesis nemesis;
+    private final OtherClusters otherClusters;
     private final boolean isTight;
     private final boolean skewsCalendars;
     private Set<String> callsDuringFaults = Set.of();
     private int operations;
 
+    /** Null unless groups have numbers of replicas. */
+    private final PlacementTrial.@Nullable Run moves;
+
     public EffectsRun(long seed, Options options) {
+        this(seed, options, false);
+    }
+
+    /** @param places whether the groups have numbers of replicas; the seed must then be odd */
+    public EffectsRun(long seed, Options options, boolean places) {
         this.seed = seed;
         plan = options.plan();
         random = new SplittableRandom(seed);
@@ -89,18 +100,26 @@ public final class EffectsRun implements SeedRun {
                 random.nextInt(4) == 0 ? 1 : 0,
                 isTight ? TIGHT_BYTES : 0,
                 rules.keepsKeys() ? Duration.ofDays(1) : Duration.ofMillis(300));
+        PlacementTrial trial = places ? new PlacementTrial(random.split()) : null;
         shape = layout.shards() == 0
                 ? new EffectsOnMembers(processes, choices, random.split())
-                : new EffectsOnHosts(processes, choices, random.split());
+                : new EffectsOnHosts(processes, choices, trial, random.split());
         load = new EffectsLoad(shape, rules);
         Deployment<?, ?> cluster = shape.cluster();
-        steps = new RunSteps(cluster, options.hosts() > 0 ? options.hosts() : random.nextInt(8) == 0 ? 5 : 3, random);
+        steps = new RunSteps(
+                cluster,
+                options.hosts() > 0 ? options.hosts() : trial != null ? trial.hosts() : random.nextInt(8) == 0 ? 5 : 3,
+                random);
         operator = steps.operator();
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         faults.addAll(options.faults());
         faults.removeAll(APPLICATION_FAULTS);
         skewsCalendars = faults.contains(Fault.CLOCK) && random.nextBoolean();
         RemoteClient<ClusterClient> console = steps.openConsole();
+        otherClusters = new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
+            shape.discardClients();
+            console.discardIfUnanswered();
+        });
         nemesis = new Nemesis(
                 cluster,
                 random.split(),
@@ -109,12 +128,10 @@ public final class EffectsRun implements SeedRun {
                 plan,
                 IntStream.range(0, layout.groups()).mapToObj(this::target).toList(),
                 new MemberFaults(cluster, operator, console),
-                new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
-                    shape.discardClients();
-                    console.discardIfUnanswered();
-                }),
+                otherClusters,
                 new Releases(processes::violated),
                 true);
+        moves = trial == null ? null : trial.on((HostCluster) cluster, operator, steps, nemesis::isInTrial);
     }
 
     private Target target(int group) {
@@ -160,10 +177,17 @@ public final class EffectsRun implements SeedRun {
                 "a group has no first leader");
         receiver.setFaulty(true);
         nemesis.begin();
+        if (moves != null) {
+            moves.begin();
+        }
         runLoad(FAULTY_TIME);
         callsDuringFaults = shape.cluster().calls().made();
         nemesis.endFaults();
         receiver.setFaulty(false);
+        if (moves != null) {
+            moves.end();
+            moves.awaitRest();
+        }
         settle();
         if (isTight) {
             fillAndEmpty();
@@ -285,6 +309,7 @@ public final class EffectsRun implements SeedRun {
     }
 
     private void restore() {
+        otherClusters.awaitEnd();
         boolean released = shape.restoreOlderState(operator, this::runLoadWithRelays, random.split());
         shape.discardClients();
         load.forgetKeys();

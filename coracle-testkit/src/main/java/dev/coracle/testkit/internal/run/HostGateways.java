@@ -119,7 +119,7 @@ final class HostGateways {
 
     <C, R extends @Nullable Object> Gateway.Factory<C, R> of(String group) {
         return (host, timeout, random) -> random.nextInt(3) == 0
-                ? throughHost(group, host, timeout, random)
+                ? throughHost(group, anyHostFor(group, host, random), timeout, random)
                 : throughClient(group, timeout, random);
     }
 
@@ -153,6 +153,15 @@ final class HostGateways {
         RaftClient<C, R> chosen =
                 shards == null || random.nextInt(4) == 0 ? client.client(group, type) : byKey(group, shards, random);
         return new Gateway.Remote<>(cluster.calls(), remote, chosen, timeout, random);
+    }
+
+    /** A host's own client also reaches the groups of which it has no replica. */
+    private int anyHostFor(String group, int withReplica, SplittableRandom random) {
+        int other = cluster.group(group).isAssigned()
+                ? random.nextInt(cluster.processes().hosts())
+                : withReplica;
+        RaftHostProcess process = cluster.process(other);
+        return process != null && process.host() != null && process.declares(group) ? other : withReplica;
     }
 
     private static String declarationOf(String group) {

@@ -77,13 +77,31 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final int firstGroups;
     private final boolean sendsHarmfulRequest;
 
+    /** Both are null if all groups run on all hosts. */
+    private final @Nullable PlacementTrial placement;
+
+    private final PlacementTrial.@Nullable Run moves;
+
     /** Sets up the run. If {@code mayUseDisk} is true, some seeds keep one group's state on the simulated disks. */
     public HostRun(Supplier<? extends Workload<C, R, S>> workloads, long seed, Options options, boolean mayUseDisk) {
+        this(workloads, seed, options, mayUseDisk, false);
+    }
+
+    /** @param places whether groups have numbers of replicas */
+    public HostRun(
+            Supplier<? extends Workload<C, R, S>> workloads,
+            long seed,
+            Options options,
+            boolean mayUseDisk,
+            boolean places) {
         this.seed = seed;
         this.workloads = workloads;
         plan = options.plan();
         random = new SplittableRandom(seed);
-        int count = options.hosts() > 0 ? options.hosts() : random.nextInt(6) == 0 ? 5 : 3;
+        PlacementTrial trial = places ? new PlacementTrial(random.split()) : null;
+        placement = trial;
+        int count =
+                options.hosts() > 0 ? options.hosts() : trial != null ? trial.hosts() : random.nextInt(6) == 0 ? 5 : 3;
         int shards = random.nextInt(40) == 0 ? 8 + random.nextInt(12) : SHARDS.get(random.nextInt(SHARDS.size()));
         firstGroups = 1 + shards;
         int actions = ACTIONS.get(random.nextInt(ACTIONS.size()));
@@ -107,6 +125,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                     .segmentBytes(segmentBytes)
                     .publisher(WorkloadEffects.TOPIC, WorkloadEffects.DISCARD)
                     .applicationVersion(releases.install(host));
+            if (trial != null) {
+                trial.configure(processes.numberOf(host), builder);
+            }
             if (isShortOfMemory) {
                 Objects.requireNonNull(host.process()).setHeap(TINY_HEAP);
             }
@@ -142,8 +163,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 releases,
                 !settings.leases());
         nemesis.setDeclareGroups(this::declareLater);
-        triesStaleName = options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
-        sendsHarmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
+        moves = trial == null ? null : trial.on(cluster, operator, steps, nemesis::isInTrial);
+        triesStaleName = !places && options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
+        sendsHarmfulRequest = !places && options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
     }
 
     private void declare(String name, int shards, boolean onDisk, boolean isService) {
@@ -165,8 +187,13 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                             isService,
                             group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
                     .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
+            type = placement == null ? type : placement.withReplicas(type);
             return usesDefaults ? type : type.snapshotEntries(snapshotEntries).catchUpEntries(catchUpEntries);
         };
+        if (placement != null) {
+            placement.declare(
+                    name, declared.values().stream().map(GroupLoad::group).toList());
+        }
         cluster.declare(name, shards, types);
         shared.gateways()
                 .onDeclared(
@@ -211,14 +238,21 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             steps.recover(untilNanos);
             steps.awaitCalls(untilNanos);
         }
+        if (moves != null) {
+            moves.awaitRest();
+        }
         for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
             group.diskMachines().ifPresent(machines -> new FinalCheckpoints(group, machines, steps).run());
         }
-        requireLeadersSpread();
+        if (moves == null) {
+            requireLeadersSpread();
+        }
         steps.compareStates();
         // A scenario mostly waits, and takes longer than all the faults of a small seed.
         SplittableRandom last = new SplittableRandom(~seed);
-        if (last.nextInt(3) == 0) {
+        if (moves != null) {
+            moves.loseZone();
+        } else if (last.nextInt(3) == 0) {
             new HostScenarios(cluster, operator, shared.gateways()::type, last).run();
         } else if (last.nextInt(3) == 0) {
             new RollingMaintenance(cluster, operator, shared.gateways().remote(), last).run();
@@ -253,6 +287,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         loads.forEach(GroupLoad::begin);
         inspections.begin();
         nemesis.begin();
+        if (moves != null) {
+            moves.begin();
+        }
         // Later groups may not be created while faults go on, so the run does not wait for their clients.
         List<GroupLoad<C, R, S>> first = List.copyOf(loads);
         if (!processes.runUntil(() -> !nemesis.isInTrial() && areDone(first), WorkloadRun.MAX_RUN_TIME)) {
@@ -262,6 +299,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         loads.forEach(GroupLoad::end);
         inspections.end();
         nemesis.endFaults();
+        if (moves != null) {
+            moves.end();
+        }
     }
 
     private boolean areDone(List<GroupLoad<C, R, S>> groups) {
@@ -279,7 +319,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 && voters.stream()
                         .allMatch(host -> host >= 0
                                 && loads.stream()
-                                        .allMatch(load -> load.clients().askLastQueries(host)));
+                                        .allMatch(load ->
+                                                !load.group().among(voters).contains(host)
+                                                        || load.clients().askLastQueries(host)));
     }
 
     /** Asks each host to balance its leaders until the hosts lead equally many groups. */

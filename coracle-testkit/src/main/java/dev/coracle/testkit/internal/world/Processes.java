@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -330,5 +331,12 @@ public final class Processes implements AutoCloseable {
         } finally {
             events.guard().leave(entered);
         }
+    }
+
+    public int numberOf(Host machine) {
+        return IntStream.range(0, hosts())
+                .filter(number -> host(number).equals(machine))
+                .findFirst()
+                .orElseThrow();
     }
 }

@@ -1,0 +1,384 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.PlacementStatus;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives the groups of a run numbers of replicas and its hosts zones. During the faults it acts as an operator who moves replicas,
+ * pauses the moves, drains hosts and changes a number. Afterwards it checks where the replicas have come to rest.
+ */
+final class PlacementTrial {
+    private static final List<Integer> HOSTS = List.of(3, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 9);
+    private static final int USUAL_REPLICAS = 3;
+    private static final Duration STILL_TIME = Duration.ofNanos(6 * Timing.ELECTION_NANOS);
+
+    /** Fits a drain, whose time grows with the most groups that there can be. */
+    private static final Duration CALL_LIMIT = Inspections.REPORT_TIMEOUT.plus(Timing.REQUEST_TIMEOUT.multipliedBy(8));
+
+    private final SplittableRandom random;
+    private final int hosts;
+    private final int zones;
+
+    /** The number of replicas that starting hosts want for each declaration; 0 for one on every host. */
+    private final Map<String, Integer> wishes = new TreeMap<>();
+
+    /** The declaration whose wish may change once, and the hosts that have started since. */
+    private String changing = "";
+
+    private @Nullable Set<Integer> upgraded;
+
+    private boolean mayBePaused;
+    private boolean over;
+
+    PlacementTrial(SplittableRandom random) {
+        this.random = random;
+        hosts = HOSTS.get(random.nextInt(HOSTS.size()));
+        zones = List.of(0, 2, 3, 3).get(random.nextInt(4));
+    }
+
+    /** The number of hosts with which the run should begin. */
+    int hosts() {
+        return hosts;
+    }
+
+    private String zoneOf(int host) {
+        return zones == 0 ? "host-" + host : "zone-" + host % zones;
+    }
+
+    /** Called for each start of a host. */
+    void configure(int host, RaftHostBuilder builder) {
+        if (zones > 0) {
+            builder.zone(zoneOf(host));
+        }
+        if (upgraded != null) {
+            upgraded.add(host);
+        }
+    }
+
+    /** Called for each declaration. The first that is no set of shards begins on every host in half of the runs. */
+    void declare(String name, List<? extends HostedGroup<?, ?>> groups) {
+        boolean changes = changing.isEmpty() && groups.get(0).name().equals(name);
+        changing = changes ? name : changing;
+        int replicas = changes && random.nextBoolean() ? 0 : USUAL_REPLICAS;
+        wishes.put(name, replicas);
+        groups.forEach(group -> group.setReplicaCounts(Set.of(replicas)));
+    }
+
+    <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withReplicas(
+            GroupType<C, R, S> type) {
+        int replicas = wishes.getOrDefault(type.name(), 0);
+        return replicas == 0 ? type : type.replicas(replicas);
+    }
+
+    Run on(HostCluster cluster, Operator operator, RunSteps steps, BooleanSupplier isInTrial) {
+        return new Run(cluster, operator, steps, isInTrial);
+    }
+
+    /** The trial on its cluster. */
+    final class Run {
+        private final HostCluster cluster;
+        private final Processes processes;
+        private final Operator operator;
+        private final RunSteps steps;
+        private final BooleanSupplier isInTrial;
+        private final RemoteClient<HostClient> remote;
+
+        /** Whether the cluster has had fewer voters than a group should have replicas. */
+        private boolean wasShort;
+
+        private Run(HostCluster cluster, Operator operator, RunSteps steps, BooleanSupplier isInTrial) {
+            this.cluster = cluster;
+            this.processes = cluster.processes();
+            this.operator = operator;
+            this.steps = steps;
+            this.isInTrial = isInTrial;
+            remote = new HostGateways(cluster).remote();
+        }
+
+        void begin() {
+            wasShort = operator.voters().size() < USUAL_REPLICAS;
+            cluster.setAtLostVote(voters -> wasShort |= voters.size() < USUAL_REPLICAS);
+            for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+                group.setAtLostVote(voters -> {
+                    if (voters.size() < USUAL_REPLICAS && !wasShort && group.isAssigned()) {
+                        processes.violated(
+                                Invariant.MOVES_ADD_FIRST,
+                                group.name() + " is left with the voters " + voters + ": " + cluster);
+                    }
+                });
+            }
+            actLater();
+        }
+
+        private void actLater() {
+            processes.after(Duration.ofNanos(random.nextLong(3 * Timing.ELECTION_NANOS)), () -> {
+                long lost = operator.lostId();
+                if (lost != 0
+                        && operator.voters().size()
+                                <= wishes.values().stream()
+                                        .mapToInt(count -> count)
+                                        .max()
+                                        .orElse(0)) {
+                    // Its ordinary removal is refused, since no host could take its replicas.
+                    var unused = call("removeLost/1", client -> client.removeLost(lost));
+                }
+                if (!over) {
+                    act(random.nextInt(processes.hosts()));
+                }
+                if (!over || lost != 0) {
+                    actLater();
+                }
+            });
+        }
+
+        private void act(int host) {
+            HostedGroup<?, ?> group = cluster.hostedGroups()
+                    .get(random.nextInt(cluster.hostedGroups().size()));
+            RaftHost started = cluster.host(host);
+            switch (random.nextInt(16)) {
+                case 0 -> checkStatus(call("placement/0", HostClient::placement));
+                case 1 -> {
+                    if (started != null) {
+                        checkStatus(cluster.call(host, "RaftHost.placement/0", started::placement));
+                    }
+                }
+                case 2 -> {
+                    mayBePaused = true;
+                    var unused = call("pauseMoves/0", HostClient::pauseMoves);
+                }
+                case 3, 4, 5 -> {
+                    if (mayBePaused) {
+                        var unused = call("resumeMoves/0", HostClient::resumeMoves);
+                    }
+                }
+                case 6 -> {
+                    if (started != null && operator.canLoseVoters(1)) {
+                        CompletableFuture<?> drained = call("drain/1", client -> client.drain(started.id()));
+                        operator.onVoterReduction(drained);
+                    }
+                }
+                case 7 -> changeWish();
+                case 8 -> {
+                    if (!isInTrial.getAsBoolean() && random.nextInt(3) == 0) {
+                        cutPower(zoneOf(host));
+                    }
+                }
+                default -> {
+                    List<Integer> sources = group.among(
+                            IntStream.range(0, processes.hosts()).boxed().toList());
+                    long from = sources.isEmpty() ? 0 : cluster.id(sources.get(random.nextInt(sources.size())));
+                    var unused = call("move/3", client -> client.move(group.name(), from, cluster.id(host)));
+                }
+            }
+        }
+
+        private <T extends @Nullable Object> CompletableFuture<T> call(
+                String name, Function<HostClient, CompletableFuture<T>> request) {
+            remote.discardIfUnanswered();
+            HostClient client = remote.get();
+            return cluster.calls()
+                    .make(remote.process(), "HostClient." + name, CALL_LIMIT, () -> request.apply(client));
+        }
+
+        private void checkStatus(CompletableFuture<PlacementStatus> call) {
+            cluster.calls()
+                    .onEnd(
+                            call,
+                            status -> {
+                                int replicas = status.groups().stream()
+                                        .mapToInt(group -> group.hosts().size())
+                                        .sum();
+                                if (status.hosts().stream()
+                                                .mapToInt(PlacementStatus.Host::replicas)
+                                                .sum()
+                                        > replicas) {
+                                    processes.violated(
+                                            Invariant.OWN_INVARIANTS, "a status contradicts itself: " + status);
+                                }
+                            },
+                            failure -> {});
+        }
+
+        private void changeWish() {
+            if (upgraded == null) {
+                int before = Objects.requireNonNull(wishes.get(changing));
+                int after = before == 0 ? USUAL_REPLICAS : USUAL_REPLICAS + 1;
+                processes.note("hosts that start from now on want " + after + " replicas of " + changing);
+                wishes.put(changing, after);
+                cluster.group(changing).setReplicaCounts(Set.of(before, after));
+                upgraded = new HashSet<>();
+            }
+        }
+
+        private void cutPower(String zone) {
+            processes.note("the power of " + zone + " is cut");
+            IntStream.range(0, processes.hosts())
+                    .filter(host -> zoneOf(host).equals(zone) && processes.isUp(host))
+                    .forEach(processes::crash);
+        }
+
+        /** Called after the faults. Resumes the moves, and completes the change of the wish. */
+        void end() {
+            over = true;
+            Set<Integer> started = upgraded;
+            if (started != null) {
+                IntStream.range(0, processes.hosts())
+                        .filter(host -> !started.contains(host) && processes.isUp(host))
+                        .forEach(processes::kill);
+            }
+            Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+            while (mayBePaused) {
+                RunSteps.require(
+                        Invariant.RECOVERY,
+                        processes.time().compareTo(end) < 0,
+                        "the moves cannot be resumed: " + cluster);
+                operator.repair();
+                processes.run(RunSteps.STEP);
+                boolean isAlone = cluster.calls().pending().stream()
+                        .noneMatch(name -> name.toString().contains("pauseMoves"));
+                CompletableFuture<?> resumed = call("resumeMoves/0", HostClient::resumeMoves);
+                mayBePaused =
+                        !processes.runUntilDone(resumed, CALL_LIMIT) || resumed.isCompletedExceptionally() || !isAlone;
+            }
+        }
+
+        /** Waits until the replicas are where they should be, and have stayed there for a while. */
+        void awaitRest() {
+            cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(wishes.get(changing))));
+            Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+            for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
+                RunSteps.require(
+                        flaw.contains("files") ? Invariant.MOVES_LEAVE_NOTHING : Invariant.PLACEMENT_SETTLES,
+                        processes.time().compareTo(end) < 0,
+                        flaw + ": " + cluster);
+            }
+        }
+
+        /** Returns what is still wrong, or the empty string. */
+        private String watch(Duration end) {
+            steps.recover(end.plus(Timing.RECOVERY_LIMIT).toNanos());
+            List<List<Long>> before = members();
+            processes.run(STILL_TIME);
+            CompletableFuture<PlacementStatus> call = call("placement/0", HostClient::placement);
+            if (!processes.runUntilDone(call, CALL_LIMIT) || call.isCompletedExceptionally()) {
+                return "there is no status: " + call;
+            } else if (!operator.isHealthy() || !members().equals(before)) {
+                return "replicas still move";
+            }
+            PlacementStatus status = call.join();
+            boolean isShort = wishes.values().stream()
+                    .anyMatch(count -> count > operator.voters().size());
+            if (status.moving().stream().anyMatch(move -> move.to() != 0 || !isShort)
+                    || !status.planned().isEmpty()
+                    || status.obstacles().isEmpty() == isShort) {
+                return "the status is " + status;
+            }
+            return Stream.concat(
+                            wishes.keySet().stream().map(this::unevenness),
+                            operator.voters().stream().map(this::strayFiles))
+                    .filter(flaw -> !flaw.isEmpty())
+                    .findFirst()
+                    .orElse("");
+        }
+
+        private List<List<Long>> members() {
+            return cluster.hostedGroups().stream()
+                    .map(group -> group.among(operator.voters()).stream()
+                            .map(group::id)
+                            .toList())
+                    .toList();
+        }
+
+        /** Compares the hosts within each zone, since the zones have different sizes. */
+        private String unevenness(String declaration) {
+            Map<String, IntSummaryStatistics> shares = operator.voters().stream()
+                    .collect(Collectors.groupingBy(
+                            host -> zones == 0 ? "" : zoneOf(host),
+                            TreeMap::new,
+                            Collectors.summarizingInt(host -> (int) cluster.hostedGroups().stream()
+                                    .filter(group -> group.name().startsWith(declaration) && group.member(host) != null)
+                                    .count())));
+            return shares.values().stream().allMatch(share -> share.getMax() - share.getMin() <= 1)
+                    ? ""
+                    : "the shares of " + declaration + " are " + shares;
+        }
+
+        private String strayFiles(int host) {
+            Path root = MemberFiles.replica(0);
+            Path groups = Objects.requireNonNull(root.getParent());
+            Set<Path> found = new TreeSet<>();
+            processes.host(host).disk().durableNames(groups).forEach(name -> found.add(groups.resolve(name)));
+            found.remove(root);
+            cluster.hostedGroups().stream()
+                    .filter(group -> group.member(host) != null)
+                    .forEach(group -> found.remove(group.directory(host)));
+            found.removeIf(path -> !exists(host, path));
+            return found.isEmpty() ? "" : "host " + host + " keeps the files " + found;
+        }
+
+        private boolean exists(int host, Path path) {
+            try {
+                return processes.host(host).disk().process().exists(path);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        /** Cuts the power of a zone, and requires a new leader for each group with three replicas. */
+        void loseZone() {
+            List<Integer> voters = operator.voters();
+            if (zones != 3
+                    || voters.stream()
+                                    .map(PlacementTrial.this::zoneOf)
+                                    .distinct()
+                                    .count()
+                            < zones) {
+                return;
+            }
+            cutPower(zoneOf(random.nextInt(zones)));
+            for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+                if (Objects.equals(wishes.get(group.name().split("/", -1)[0]), USUAL_REPLICAS)) {
+                    RunSteps.require(
+                            Invariant.ZONES_ARE_DISPENSABLE,
+                            processes.runUntil(
+                                    () -> group.among(voters).size() == USUAL_REPLICAS - 1,
+                                    Timing.RECOVERY_LIMIT.dividedBy(10)),
+                            group.name() + " has no leader with two voters: " + cluster);
+                }
+            }
+            steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        }
+    }
+}

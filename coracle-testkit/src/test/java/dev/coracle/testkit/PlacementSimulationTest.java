@@ -1,0 +1,37 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Some worlds whose replicas move. {@code ./coracle simulate --placement} runs any others. */
+class PlacementSimulationTest {
+    /** The calls of hosts and their clients that only this simulation makes. */
+    static final Set<String> CALLS = Set.of(
+            "HostClient.drain/1",
+            "HostClient.move/3",
+            "HostClient.pauseMoves/0",
+            "HostClient.placement/0",
+            "HostClient.resumeMoves/0",
+            "RaftHost.placement/0");
+
+    private static final Simulation<?, ?, ?> ALL = Simulation.ofPlacement();
+    private static final int MAX_SEEDS = 50;
+
+    @Test
+    @Tag("long")
+    void everyCallOccursAndASeedRepeatsItsRun() {
+        Set<String> calls = new TreeSet<>();
+        for (long seed = 1; seed <= MAX_SEEDS && (seed <= 3 || !calls.containsAll(CALLS)); seed++) {
+            System.out.println("PlacementSimulationTest: seed " + seed);
+            SeedReport report = ALL.run(seed, calls::addAll);
+            if (seed == 1) {
+                assertThat(SeedRange.hash(ALL.run(seed))).isEqualTo(SeedRange.hash(report));
+            }
+        }
+        assertThat(calls).containsAll(CALLS);
+    }
+}

@@ -1,0 +1,47 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.Mutant;
+import java.util.List;
+
+/** The bugs that are planted in the placing and moving of replicas. The rule of each is the invariant that must find it. */
+final class PlacementBugs {
+    static final List<Mutant> ALL = List.of(
+            new Mutant(
+                    "the source leaves before the target votes",
+                    "MOVES_ADD_FIRST",
+                    "internal/placement/MemberPlan.java",
+                    "boolean successorsVote = allVote &&",
+                    "boolean successorsVote ="),
+            new Mutant(
+                    "a replica that returns to a host has its old id",
+                    "NUMBERS_USED_ONCE",
+                    "internal/catalogue/Transition.java",
+                    "new ReplicaRow((long) additions << Integer.SIZE | host,",
+                    "new ReplicaRow(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
+            new Mutant(
+                    "moves go on when the hosts are even",
+                    "PLACEMENT_SETTLES",
+                    "internal/planning/Loads.java",
+                    "return difference >= 2 ||",
+                    "return difference >= 1 ||"),
+            new Mutant(
+                    "nothing moves to a new host",
+                    "PLACEMENT_SETTLES",
+                    "internal/planning/Planner.java",
+                    "movable.forEach(this::evenOut);",
+                    ""),
+            new Mutant(
+                    "zones do not count",
+                    "ZONES_ARE_DISPENSABLE",
+                    "internal/planning/Loads.java",
+                    "int dispensable = Math.max(1, (replicas - 1) / 2);",
+                    "int dispensable = replicas;"),
+            new Mutant(
+                    "a replica that has moved keeps its files",
+                    "MOVES_LEAVE_NOTHING",
+                    "internal/hosted/ReplicaSlot.java",
+                    "files.drop(old.key());",
+                    ""));
+
+    private PlacementBugs() {}
+}
