@@ -336,7 +336,7 @@ final class ClusterOperations {
             }
             RunningCluster.requireHosts(client, allGroups ? "--all-groups" : "--group");
             RunningCluster.member(client, id);
-            return groups.forEach(cluster, out, (hosts, group) -> {
+            return groups.forEach(cluster, id, out, (hosts, group) -> {
                 RunningCluster.await(hosts.transferLeadership(group, id));
                 out.println(group + ": " + ClusterTable.name(id) + " leads");
                 return true;
@@ -359,7 +359,7 @@ final class ClusterOperations {
         int run(ClusterClient client, PrintWriter out) throws IOException {
             if (groups.appliesTo(client)) {
                 RunningCluster.member(client, id);
-                return groups.forEach(cluster, out, (hosts, group) -> {
+                return groups.forEach(cluster, id, out, (hosts, group) -> {
                     long index = RunningCluster.await(hosts.snapshot(group, id));
                     out.printf("%s: %s has a snapshot at %d%n", group, ClusterTable.name(id), index);
                     return true;

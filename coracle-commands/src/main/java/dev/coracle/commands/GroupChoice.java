@@ -1,10 +1,11 @@
 package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
-import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
+import dev.coracle.PlacementStatus;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -49,10 +50,23 @@ final class GroupChoice {
 
     /** Acts on the chosen groups, or on all, one after the other. One that fails keeps no other from its turn. */
     int forEach(RunningCluster cluster, PrintWriter out, Action action) throws IOException {
+        return forEach(cluster, 0, out, action);
+    }
+
+    /** The same for the groups that run on a host, unless that is 0. One that is named itself is never left out. */
+    int forEach(RunningCluster cluster, long host, PrintWriter out, Action action) throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
-            List<String> all = existing(hosts);
+            List<PlacementStatus.Group> groups = groups(hosts);
+            List<String> all = groups.stream().map(PlacementStatus.Group::name).toList();
+            List<String> chosen = new ArrayList<>(isGiven() ? matching(all, names) : all);
+            groups.stream()
+                    .filter(group -> host != 0
+                            && group.replicas() > 0
+                            && !group.hosts().contains(host)
+                            && !names.contains(group.name()))
+                    .forEach(group -> chosen.remove(group.name()));
             boolean well = true;
-            for (String group : isGiven() ? matching(all, names) : all) {
+            for (String group : chosen) {
                 try {
                     well &= action.run(hosts, group);
                 } catch (CommandFailedException e) {
@@ -66,10 +80,21 @@ final class GroupChoice {
 
     /** The names of the groups that have been created. */
     static List<String> existing(HostClient hosts) {
-        return RunningCluster.await(hosts.status()).groups().stream()
-                .filter(group -> group.clusterId() != 0)
-                .map(GroupStatus::name)
-                .toList();
+        return groups(hosts).stream().map(PlacementStatus.Group::name).toList();
+    }
+
+    private static List<PlacementStatus.Group> groups(HostClient hosts) {
+        try {
+            return RunningCluster.await(hosts.placement()).groups();
+        } catch (CommandFailedException e) {
+            if (!String.valueOf(e.getMessage()).contains("runs an older Coracle")) {
+                throw e;
+            }
+            return RunningCluster.await(hosts.status()).groups().stream()
+                    .filter(group -> group.clusterId() != 0)
+                    .map(group -> new PlacementStatus.Group(group.name(), 0, group.voters(), group.leader()))
+                    .toList();
+        }
     }
 
     /** The groups that some names stand for. The name of a set stands for all its shards. */

@@ -102,7 +102,7 @@ final class GroupOperations {
         int run(ClusterClient client, PrintWriter out) throws IOException {
             RunningCluster.requireHosts(client, "restart");
             RunningCluster.member(client, id);
-            return groups.forEach(cluster, out, (hosts, group) -> {
+            return groups.forEach(cluster, id, out, (hosts, group) -> {
                 RunningCluster.await(hosts.restart(group, id));
                 out.println(group + ": runs on " + ClusterTable.name(id));
                 return true;

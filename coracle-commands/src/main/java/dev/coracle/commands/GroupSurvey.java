@@ -165,19 +165,24 @@ final class GroupSurvey {
                 "groups with a replica that is not ready",
                 group -> !group.unreadyReason().isEmpty(),
                 problems);
-        List<Long> voting = hosts.stream()
-                .filter(host -> host.role() != Member.Role.LEARNER)
-                .map(Member::id)
-                .toList();
         addCount(
                 "groups in which a voting host does not vote yet",
-                group -> !group.voters().isEmpty() && !group.voters().containsAll(voting),
+                group -> !group.voters().isEmpty() && !group.voters().containsAll(votingHostsOf(group)),
                 problems);
         addCount(
                 "groups that one more failure would stop",
                 group -> group.toleratedFailures() == 0 && group.voters().size() > 2,
                 problems);
         return problems;
+    }
+
+    /** A host does not list a group that runs on other hosts only. */
+    private List<Long> votingHostsOf(GroupStatus group) {
+        return replicas(group.name()).stream()
+                .map(Replica::host)
+                .filter(host -> host.role() != Member.Role.LEARNER)
+                .map(Member::id)
+                .toList();
     }
 
     private void addCount(String what, Predicate<GroupStatus> condition, List<String> problems) {

@@ -190,4 +190,38 @@ class HostCommandsTest {
         assertThat(directory.resolve("groups")).doesNotExist();
         assertThat(root.resolve("host.wiped-1/cluster")).exists();
     }
+
+    @Test
+    @Tag("slow")
+    void replicasAreShownMovedAndDrained(@TempDir Path root) throws Exception {
+        GroupType<String, Long, Orders> single = GroupType.of(
+                        "single", name -> new Orders(), Codec.utf8(), Codec.int64())
+                .replicas(1);
+        try (RaftHost first = builder(root.resolve("first"))
+                        .zone("north")
+                        .group("audit", single)
+                        .start();
+                RaftHost second = builder(root.resolve("second"))
+                        .group("audit", single)
+                        .join(first.raftAddress())
+                        .start()) {
+            String at = "--at=" + first.raftAddress();
+            assertThat(run("cluster", "pause-moves", at)).as(output).isZero();
+            assertThat(run("cluster", "placement", at)).as(output).isZero();
+            assertThat(output).containsPattern("1 +north +3 ").contains("moves: 0 under way, 0 planned, paused");
+            assertThat(run("cluster", "snapshot", at, "2")).as(output).isZero();
+            assertThat(output).contains("carts/1").doesNotContain("audit");
+            assertThat(run("cluster", "drain", at, "1")).isEqualTo(1);
+            assertThat(output).contains("resume them first");
+
+            assertThat(run("cluster", "resume-moves", at)).as(output).isZero();
+            assertThat(run("cluster", "move", at, "audit", "--from=2", "--to=1"))
+                    .isEqualTo(1);
+            assertThat(output).contains("its replicas are on the hosts [1]");
+            assertThat(run("cluster", "drain", at, "1")).as(output).isZero();
+            assertThat(second.replica("audit")).isPresent();
+            assertThat(run("cluster", "placement", at, "--json")).as(output).isZero();
+            assertThat(output).contains("{\"name\":\"audit\",\"replicas\":1,\"leader\":\"2\",\"hosts\":[\"2\"]}");
+        }
+    }
 }

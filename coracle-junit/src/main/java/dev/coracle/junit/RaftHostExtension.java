@@ -2,6 +2,7 @@ package dev.coracle.junit;
 
 import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
+import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives a test three hosts, each with a replica of every group. The hosts run in the process of the test and listen on free
+ * Gives a test three hosts, to which it may {@linkplain #addHost add} more. The hosts run in the process of the test and listen on free
  * ports of the loopback interface. Their data directories are temporary, and are removed afterwards.
  *
  * <pre>{@code
@@ -126,12 +127,44 @@ public final class RaftHostExtension
 
     /** Sets the hosts' calendar forward, and returns when the timers that are then due in any group have fired. */
     public void advanceTime(Duration duration) {
-        RaftHost host = any();
         calendar.advance(
                 duration,
-                host.groups().keySet().stream()
-                        .flatMap(group -> host.replica(group).stream())
+                any().groups().keySet().stream()
+                        .flatMap(group -> hosts.stream()
+                                .flatMap(host -> host.replica(group).stream())
+                                .limit(1))
                         .toList());
+    }
+
+    /** Lets a further host join, and waits until it has its share of the groups with a number of {@link GroupType#replicas}. */
+    public RaftHost addHost() throws Exception {
+        RaftHost added = start(files.newName(), builder -> builder.join(any().raftAddress()));
+        awaitLeaders(added);
+        awaitMoves();
+        return added;
+    }
+
+    /**
+     * Waits until no replica is being moved, and no move is planned.
+     *
+     * @throws IllegalStateException if that takes longer than a request may
+     */
+    public void awaitMoves() throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + RaftClusterExtension.REQUEST_TIMEOUT.toNanos();
+        while (true) {
+            PlacementStatus status = any().placement().join();
+            if (status.moving().isEmpty()
+                    && status.planned().isEmpty()
+                    && status.hosts().stream()
+                                    .filter(host -> !host.problem().contains("not answer"))
+                                    .count()
+                            >= hosts.size()) {
+                return;
+            } else if (System.nanoTime() - deadlineNanos > 0) {
+                throw new IllegalStateException("the moves have not ended in time: " + status);
+            }
+            Thread.sleep(RaftClusterExtension.TICK_INTERVAL.toMillis());
+        }
     }
 
     /** Stops a host and waits until it is down. It hands its leaderships over before. */
@@ -173,7 +206,7 @@ public final class RaftHostExtension
         if (users++ == 0) {
             awaitLeaders(start(files.newName(), RaftHostBuilder::bootstrap));
             while (hosts.size() < RaftClusterExtension.SIZE) {
-                awaitLeaders(start(files.newName(), builder -> builder.join(any().raftAddress())));
+                var unused = addHost();
             }
         }
     }

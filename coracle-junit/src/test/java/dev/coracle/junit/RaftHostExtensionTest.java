@@ -15,9 +15,13 @@ class RaftHostExtensionTest {
     private static final GroupType<Long, Long, Sum> SUM =
             GroupType.of("sum", group -> new Sum(), Codec.int64(), Codec.int64());
 
+    private static final GroupType<Long, Long, Sum> FEW = GroupType.of(
+                    "few", group -> new Sum(), Codec.int64(), Codec.int64())
+            .replicas(2);
+
     @RegisterExtension
-    final RaftHostExtension hosts =
-            RaftHostExtension.of(host -> host.group("orders", SUM)).with(host -> host.shards("carts", SUM, 2));
+    final RaftHostExtension hosts = RaftHostExtension.of(host -> host.group("orders", SUM))
+            .with(host -> host.shards("carts", SUM, 2).shards("few", FEW, 4));
 
     @Test
     void writesGoOnWhenALeaderStopsAndItsHostCatchesUp() throws Exception {
@@ -39,5 +43,12 @@ class RaftHostExtensionTest {
             Raft<Long, Long, Sum> replica = host.replica("orders", SUM).orElseThrow();
             assertThat(replica.read(Consistency.STALE, Sum::value).join()).isEqualTo(42);
         });
+    }
+
+    @Test
+    void anAddedHostHasItsShare() throws Exception {
+        assertThat(hosts.addHost().placement().join().hosts()).hasSize(4).allMatch(host -> host.replicas() == 3 + 2);
+        assertThat(hosts.leader("few/0", FEW).client("few/0", FEW).propose(1L).join())
+                .isEqualTo(1);
     }
 }

@@ -2,6 +2,7 @@ package dev.coracle.metrics;
 
 import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
+import dev.coracle.PlacementStatus;
 import dev.coracle.SnapshotTransfer;
 import java.util.Arrays;
 import java.util.List;
@@ -25,7 +26,8 @@ final class ClusterJson {
             List<MemberReport> reports,
             RecentHistory history,
             String store,
-            @Nullable HostStatus host) {
+            @Nullable HostStatus host,
+            @Nullable PlacementStatus placement) {
         ClusterHealth health = new ClusterHealth(reports);
         RecentHistory.Load load = history.load();
         List<SnapshotTransfer> transfers =
@@ -40,6 +42,7 @@ final class ClusterJson {
                 + ",\"transfers\":" + array(transfers, ClusterJson::transfer)
                 + ",\"store\":" + store
                 + ",\"groups\":" + (host == null ? "null" : GroupsJson.of(host))
+                + ",\"placement\":" + GroupsJson.placement(placement)
                 + ",\"entriesPerSecond\":" + Arrays.toString(load.entries())
                 + ",\"commitMicros\":" + Arrays.toString(load.commitMicros())
                 + ",\"events\":" + array(history.events(), ClusterJson::event) + "}";

@@ -8,8 +8,10 @@ import dev.coracle.GroupCounts;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
+import dev.coracle.PlacementStatus;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Formats and judges the groups on a host's status page. */
 final class GroupsJson {
@@ -39,6 +41,32 @@ final class GroupsJson {
                 + ",\"warnings\":" + array(group.warnings(), ClusterJson::quoted)
                 + ",\"unreadyReason\":" + quoted(group.unreadyReason())
                 + ",\"problem\":" + quoted(group.problem().orElse("")) + "}";
+    }
+
+    /** Null as JSON unless some group has a number of replicas. */
+    static String placement(@Nullable PlacementStatus status) {
+        if (status == null
+                || (status.planned().isEmpty() && status.groups().stream().allMatch(group -> group.replicas() == 0))) {
+            return "null";
+        }
+        return "{\"paused\":" + status.paused()
+                + ",\"hosts\":" + array(status.hosts(), GroupsJson::host)
+                + ",\"moving\":" + array(status.moving(), GroupsJson::move)
+                + ",\"planned\":" + status.planned().size() + "}";
+    }
+
+    private static String host(PlacementStatus.Host host) {
+        return "{\"id\":" + quoted(Long.toString(host.id()))
+                + ",\"zone\":" + quoted(host.zone())
+                + ",\"replicas\":" + host.replicas()
+                + ",\"leaders\":" + host.leaders()
+                + ",\"problem\":" + quoted(host.problem()) + "}";
+    }
+
+    private static String move(PlacementStatus.Move move) {
+        return "{\"group\":" + quoted(move.group())
+                + ",\"from\":" + array(move.from(), host -> quoted(host.toString()))
+                + ",\"to\":" + quoted(Long.toString(move.to())) + "}";
     }
 
     static String counts(GroupCounts counts) {

@@ -45,7 +45,7 @@ final class LatestStatus {
     }
 
     /** Null if the answer is a failure, or late. */
-    static @Nullable RaftStatus await(Future<RaftStatus> answer, long nanos) {
+    static <T> @Nullable T await(Future<T> answer, long nanos) {
         try {
             return answer.get(nanos, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {

@@ -84,6 +84,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         TypeMeters types = new TypeMeters(host, this.tags);
         this.groupMeters = registry -> {
             types.bindTo(registry, registrations);
+            new PlacementMeters(host).bindTo(registry, this.tags, registrations);
             EffectMeters.bind(host, registry, this.tags, registrations);
         };
         observer.observeHost();

@@ -2,6 +2,7 @@ package dev.coracle.metrics;
 
 import dev.coracle.HostStatus;
 import dev.coracle.MemberChanges;
+import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
@@ -162,14 +163,24 @@ public final class StatusPage {
                         .filter(group -> group.name().equals(name))
                         .findFirst()
                         .map(group -> new Response(200, JSON, GroupsJson.group(group)))
-                        .orElseGet(() -> text(404, "there is no such group; the name of a shard is like carts/7")));
+                        .orElseGet(() -> text(
+                                404,
+                                host.groups().containsKey(name)
+                                        ? "that group runs on other hosts; see their pages"
+                                        : "there is no such group; the name of a shard is like carts/7")));
     }
 
     private CompletableFuture<Response> data() {
-        return host == null ? data(null) : host.statusAsync().thenCompose(this::data);
+        if (host == null) {
+            return data(null, null);
+        }
+        CompletableFuture<Optional<PlacementStatus>> placement =
+                host.placement().thenApply(Optional::of).exceptionally(stopped -> Optional.empty());
+        return host.statusAsync()
+                .thenCompose(groups -> placement.thenCompose(places -> data(groups, places.orElse(null))));
     }
 
-    private CompletableFuture<Response> data(@Nullable HostStatus groups) {
+    private CompletableFuture<Response> data(@Nullable HostStatus groups, @Nullable PlacementStatus placement) {
         long changesBefore = observer.memberEvents.changes();
         return member.reports().get().handle((reports, failure) -> {
             if (failure != null) {
@@ -187,7 +198,8 @@ public final class StatusPage {
                             reports,
                             observer.history,
                             figures,
-                            groups));
+                            groups,
+                            placement));
         });
     }
 

@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +27,7 @@ final class TypeMeters {
     private record Count(String name, String description, Predicate<Group> condition) {}
 
     private static final List<Count> COUNTS = List.of(
-            new Count("coracle.groups", "The groups of this host.", group -> true),
+            new Count("coracle.groups", "The groups of this host.", group -> group.isHere),
             new Count(
                     "coracle.groups.leading",
                     "Groups that this host leads. The hosts should lead about equally many.",
@@ -34,7 +35,7 @@ final class TypeMeters {
             new Count(
                     "coracle.groups.leaderless",
                     "Replicas that are starting, know no leader or do not answer.",
-                    group -> !group.stopped && (group.now == null || !hearsLeader(group.now))),
+                    group -> group.isHere && !group.stopped && (group.now == null || !hearsLeader(group.now))),
             new Count(
                     "coracle.groups.behind",
                     "Replicas that know a leader, but are not ready or do not vote yet.",
@@ -63,6 +64,9 @@ final class TypeMeters {
         final double[] values = new double[GroupMeter.ALL.size()];
 
         boolean stopped;
+
+        /** False if it runs on other hosts only. */
+        boolean isHere;
 
         /** Null unless the replica has answered this time. */
         @Nullable
@@ -160,9 +164,11 @@ final class TypeMeters {
         host.groups().forEach((name, type) -> {
             Group group = groups.computeIfAbsent(name, absent -> new Group(type));
             group.stopped = false;
+            group.isHere = true;
             host.replica(name).ifPresentOrElse(replica -> answers.put(group, replica.statusAsync()), () -> {
-                group.stopped = host.status(name)
-                        .filter(status -> status.state() == GroupStatus.State.STOPPED)
+                Optional<GroupStatus> known = host.status(name);
+                group.isHere = known.isPresent();
+                group.stopped = known.filter(status -> status.state() == GroupStatus.State.STOPPED)
                         .isPresent();
                 group.update(null);
             });

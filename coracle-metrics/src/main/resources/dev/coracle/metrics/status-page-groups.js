@@ -11,7 +11,7 @@ function showGroups() {
   const card = find('#groups'), groups = data.groups;
   card.hidden = !groups;
   if (!groups) return;
-  setValue(find('.counts', card), `${groups.count} in all. On node ${data.self}: ${groups.leading} leading, `
+  setValue(find('.counts', card), `${groups.count} ${data.placement ? 'with a replica here' : 'in all'}. On node ${data.self}: ${groups.leading} leading, `
     + `${groups.leaderless} without a leader, ${groups.stopped} stopped, ${groups.toleratingNoFailure} tolerating no failure.`);
 
   const name = wantedGroup();
@@ -50,6 +50,25 @@ function showGroup(row, group) {
   setText(find('.leader', row), group.leader === '0' ? '–' : `Node ${group.leader}`);
   setValue(find('.applied', row), running ? number(group.applied) : '–');
   setValue(find('.behind', row), running ? number(Math.max(0, group.commit - group.applied)) : '–');
+}
+
+function showPlacement() {
+  const card = find('#placement'), placement = data.placement;
+  card.hidden = !placement;
+  if (!placement) return;
+  setValue(find('.counts', card),
+    `Moves: ${placement.moving.length} under way, ${placement.planned} planned${placement.paused ? ', paused' : ''}.`);
+  setRows(find('tbody', card), '#share', placement.hosts, host => host.id, (row, host) => {
+    row.dataset.severity = host.problem ? 'warning' : 'ok';
+    setText(find('th', row), `Node ${host.id}`);
+    setText(find('.condition', row), host.problem ? 'Takes no replicas' : 'Takes replicas');
+    setValue(find('.summary', row), visible(host.problem));
+    setText(find('.zone', row), visible(host.zone) || '–');
+    setValue(find('.replicas', row), number(host.replicas));
+    setValue(find('.leaders', row), number(host.leaders));
+  });
+  setRows(find('.moves', card), '#move', placement.moving, move => move.group, (item, move) => setText(item,
+    `${visible(move.group)} moves${move.from.length ? ` from node ${move.from.join(', ')}` : ''}${move.to === '0' ? '' : ` to node ${move.to}`}.`));
 }
 
 async function lookUpGroup(name) {

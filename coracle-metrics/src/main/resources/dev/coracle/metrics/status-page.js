@@ -123,6 +123,7 @@ function render() {
     showButtons(card, member);
   });
   showGroups();
+  showPlacement();
   showStore();
   setRows(find('#events'), '#event', data.events, event => event.time + event.text, showEvent);
   showChart(find('#entries'), data.entriesPerSecond, 'No entries in the last five minutes');

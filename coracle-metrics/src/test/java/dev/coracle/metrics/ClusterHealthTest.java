@@ -88,6 +88,7 @@ class ClusterHealthTest {
                         List.of(report(1, "sends"), report(2, "ok")),
                         new RecentHistory(),
                         "null",
+                        null,
                         null))
                 .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");
     }

@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -13,14 +14,21 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  *     data directory.
  * @param shards Numbers of shards, by the names of GroupType beans' types. A type without a number runs as one group. The cluster
  *     records the numbers, so they cannot be changed.
+ * @param zone The failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
+ * @param leaderZone The zone whose replicas should lead those groups.
  */
 @ConfigurationProperties(HostProperties.PREFIX)
 record HostProperties(
-        @DefaultValue("false") boolean enabled, @Nullable Map<String, Integer> shards) {
+        @DefaultValue("false") boolean enabled,
+        @Nullable Map<String, Integer> shards,
+        @Nullable String zone,
+        @Nullable String leaderZone) {
     static final String PREFIX = RaftProperties.PREFIX + ".host";
 
     static boolean isSetting(ConfigurationPropertyName property) {
-        return ConfigurationPropertyName.of(PREFIX + ".enabled").equals(property)
+        return Stream.of(".enabled", ".zone", ".leader-zone")
+                        .map(name -> ConfigurationPropertyName.of(PREFIX + name))
+                        .anyMatch(property::equals)
                 || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property);
     }
 }

@@ -61,8 +61,10 @@ final class HostSettings {
         }
     }
 
-    /** Declares one group or a set of shards for each type, under the type's name. */
+    /** Sets the zones, and declares one group or a set of shards for each type, under the type's name. */
     static void declare(RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given) {
+        set(given.zone(), builder::zone);
+        set(given.leaderZone(), builder::leaderZone);
         Map<String, Integer> shards = Objects.requireNonNullElse(given.shards(), Map.of());
         List<String> names = types.stream().map(GroupType::name).toList();
         shards.forEach((name, count) -> {

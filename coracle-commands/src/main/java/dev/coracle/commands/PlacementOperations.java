@@ -1,0 +1,121 @@
+package dev.coracle.commands;
+
+import dev.coracle.HostClient;
+import dev.coracle.PlacementStatus;
+import java.io.PrintWriter;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands below {@code cluster} that concern the places of replicas. */
+final class PlacementOperations {
+    private PlacementOperations() {}
+
+    @Command(
+            name = "placement",
+            description = "Prints the hosts with their zones and shares, and the moves that are under way or planned.")
+    static final class Show extends GroupOperations.Operation {
+        @Option(names = "--json", description = "Prints a JSON object, which also has the hosts of each group.")
+        private boolean json;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            PlacementStatus status = RunningCluster.await(hosts.placement());
+            if (json) {
+                out.println(PlacementTable.json(status));
+            } else {
+                PlacementTable.lines(status).forEach(out::println);
+            }
+            return status.obstacles().isEmpty() ? 0 : 1;
+        }
+    }
+
+    @Command(name = "move", description = "Begins to move a replica of a group to another host.")
+    static final class Move extends GroupOperations.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Option(
+                names = "--from",
+                paramLabel = "ID",
+                required = true,
+                converter = IdConverter.class,
+                description = "The host that gives it up.")
+        private long from;
+
+        @Option(
+                names = "--to",
+                paramLabel = "ID",
+                required = true,
+                converter = IdConverter.class,
+                description = "The host that gets it.")
+        private long to;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            RunningCluster.await(hosts.move(group, from, to));
+            out.println("the move has begun; `cluster placement` shows when it has ended");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "drain",
+            description =
+                    "Makes a host a learner, and waits until its replicas have moved to the others. `promote` undoes it.")
+    static final class Drain extends GroupOperations.Operation {
+        @Parameters(
+                paramLabel = "ID",
+                converter = IdConverter.class,
+                description = "The host's id, as status prints it.")
+        private long id;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            while (true) {
+                try {
+                    RunningCluster.await(hosts.drain(id));
+                    out.println(ClusterTable.name(id) + " has no replicas any more");
+                    return 0;
+                } catch (CommandFailedException unfinished) {
+                    // Large states take longer than one request may.
+                    PlacementStatus status = RunningCluster.await(hosts.placement());
+                    PlacementStatus.Host host = status.hosts().stream()
+                            .filter(each -> each.id() == id)
+                            .findFirst()
+                            .orElseThrow(() -> unfinished);
+                    if (status.moving().isEmpty()
+                            || !status.obstacles().isEmpty()
+                            || !String.valueOf(unfinished.getMessage()).contains("have not given up")) {
+                        status.obstacles().stream().map(GroupTable::visible).forEach(out::println);
+                        throw unfinished;
+                    }
+                    out.println(ClusterTable.name(id) + " still has " + host.replicas() + " replicas");
+                    out.flush();
+                }
+            }
+        }
+    }
+
+    @Command(
+            name = "pause-moves",
+            description = "Keeps the hosts from beginning moves by themselves. Those under way go on.")
+    static final class Pause extends GroupOperations.Operation {
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            RunningCluster.await(hosts.pauseMoves());
+            out.println("moves are paused; `cluster placement` shows what the hosts would do");
+            return 0;
+        }
+    }
+
+    @Command(name = "resume-moves", description = "Lets the hosts move replicas by themselves again.")
+    static final class Resume extends GroupOperations.Operation {
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            RunningCluster.await(hosts.resumeMoves());
+            out.println("moves are resumed");
+            return 0;
+        }
+    }
+}

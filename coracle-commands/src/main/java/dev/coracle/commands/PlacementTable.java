@@ -1,0 +1,91 @@
+package dev.coracle.commands;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.coracle.PlacementStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Formats a {@link PlacementStatus}, as tables or as JSON. */
+final class PlacementTable {
+    private static final int MAX_LISTED = 50;
+
+    private PlacementTable() {}
+
+    static List<String> lines(PlacementStatus status) {
+        List<List<String>> hosts =
+                new ArrayList<>(List.of(List.of("NODE", "ZONE", "REPLICAS", "LEADING", "TAKES REPLICAS")));
+        for (PlacementStatus.Host host : status.hosts()) {
+            hosts.add(List.of(
+                    String.valueOf(host.id()),
+                    host.zone().isEmpty() ? "-" : host.zone(),
+                    String.valueOf(host.replicas()),
+                    String.valueOf(host.leaders()),
+                    host.problem().isEmpty() ? "yes" : "no: " + host.problem()));
+        }
+        List<String> lines = new ArrayList<>(ClusterTable.align(hosts));
+        lines.add("");
+        lines.add("moves: " + status.moving().size() + " under way, "
+                + status.planned().size() + " planned" + (status.paused() ? ", paused" : ""));
+        List<List<String>> moves = new ArrayList<>(List.of(List.of("GROUP", "FROM", "TO", "STATE")));
+        status.moving().forEach(move -> moves.add(row(move, "under way")));
+        status.planned().stream().limit(MAX_LISTED).forEach(move -> moves.add(row(move, "planned")));
+        if (moves.size() > 1) {
+            lines.addAll(ClusterTable.align(moves));
+        }
+        if (!status.obstacles().isEmpty()) {
+            lines.add("");
+            lines.addAll(status.obstacles());
+        }
+        return lines.stream().map(GroupTable::visible).toList();
+    }
+
+    private static List<String> row(PlacementStatus.Move move, String state) {
+        String from = move.from().stream().map(String::valueOf).collect(Collectors.joining(", "));
+        return List.of(
+                move.group(), from.isEmpty() ? "-" : from, move.to() == 0 ? "-" : String.valueOf(move.to()), state);
+    }
+
+    static String json(PlacementStatus status) {
+        ObjectNode json = new ObjectMapper()
+                .createObjectNode()
+                .put("paused", status.paused())
+                .put("settled", status.isSettled());
+        ArrayNode hosts = json.putArray("hosts");
+        status.hosts()
+                .forEach(host -> hosts.addObject()
+                        .put("id", String.valueOf(host.id()))
+                        .put("zone", host.zone())
+                        .put("replicas", host.replicas())
+                        .put("leaders", host.leaders())
+                        .put("problem", host.problem()));
+        ArrayNode groups = json.putArray("groups");
+        status.groups()
+                .forEach(group -> addIds(
+                        group.hosts(),
+                        groups.addObject()
+                                .put("name", group.name())
+                                .put("replicas", group.replicas())
+                                .put("leader", String.valueOf(group.leader()))
+                                .putArray("hosts")));
+        addMoves(status.moving(), json.putArray("moving"));
+        addMoves(status.planned(), json.putArray("planned"));
+        status.obstacles().forEach(json.putArray("obstacles")::add);
+        return json.toString();
+    }
+
+    private static void addMoves(List<PlacementStatus.Move> moves, ArrayNode json) {
+        moves.forEach(move -> addIds(
+                move.from(),
+                json.addObject()
+                        .put("group", move.group())
+                        .put("to", String.valueOf(move.to()))
+                        .putArray("from")));
+    }
+
+    private static void addIds(List<Long> ids, ArrayNode json) {
+        ids.forEach(id -> json.add(id.toString()));
+    }
+}
