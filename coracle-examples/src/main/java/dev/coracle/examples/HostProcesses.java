@@ -10,11 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Three hosts on free ports. Their standard input is a pipe from this process, so they end when it does. */
+/** Three hosts on free ports, and those that join them. Their standard input is a pipe from this process, so they end when it does. */
 public final class HostProcesses implements AutoCloseable {
     private final Path folder;
     private final Class<?> program;
     private final List<String> addresses;
+    private final List<String> joiners = new ArrayList<>();
     private final Map<String, Process> processes = new HashMap<>();
 
     /**
@@ -43,7 +44,8 @@ public final class HostProcesses implements AutoCloseable {
 
     /** The data directory of a host. */
     public Path directory(String address) {
-        return folder.resolve("host-" + (addresses.indexOf(address) + 1));
+        int joiner = joiners.indexOf(address);
+        return folder.resolve("host-" + (1 + (joiner < 0 ? addresses.indexOf(address) : addresses.size() + joiner)));
     }
 
     /** Starts a host, for the first time or again. */
@@ -59,6 +61,16 @@ public final class HostProcesses implements AutoCloseable {
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(
                                 Path.of(directory + ".log").toFile()))
                         .start());
+    }
+
+    /** Starts a further host, whose address is not among the three. */
+    public void add() throws IOException {
+        String address;
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
+            address = "127.0.0.1:" + socket.getLocalPort();
+        }
+        joiners.add(address);
+        start(address);
     }
 
     /** Sends SIGKILL, and waits for the end. */

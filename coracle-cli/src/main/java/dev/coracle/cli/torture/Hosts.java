@@ -38,6 +38,8 @@ final class Hosts implements AutoCloseable {
     /** Null until the bank has started. */
     private @Nullable Customers customers;
 
+    private @Nullable Moves moves;
+
     Hosts(Torture.Options options, List<Member> members) {
         this.options = options;
         this.members = members;
@@ -55,6 +57,8 @@ final class Hosts implements AutoCloseable {
                 eventFile.toString(),
                 HostProgram.STATEMENT,
                 statement.toString(),
+                HostProgram.REPLICAS,
+                String.valueOf(options.hasMoves() ? Moves.REPLICAS : 0),
                 "--on-disk=" + options.isOnDisk());
     }
 
@@ -86,6 +90,16 @@ final class Hosts implements AutoCloseable {
             throw new IOException("the bank's accounts were not opened: " + e.getMessage(), e);
         }
         customers = bank.serve(CUSTOMERS_IN_FLIGHT);
+    }
+
+    void startMoves(Duration timeout) {
+        if (options.hasMoves()) {
+            moves = new Moves(open(timeout), options.seed());
+        }
+    }
+
+    List<Check> endMoves() throws IOException, ShellException, InterruptedException {
+        return moves == null ? List.of() : moves.end();
     }
 
     /** Stops the customers, and counts the money and the events. */
@@ -135,6 +149,9 @@ final class Hosts implements AutoCloseable {
     public void close() {
         if (customers != null) {
             customers.stop();
+        }
+        if (moves != null) {
+            moves.stop();
         }
         clients.forEach(HostClient::close);
     }

@@ -69,6 +69,7 @@ final class Torture implements Run {
      * @param isLying whether syncs are lies
      * @param isOnDisk whether the states are in RocksDB
      * @param isOfHosts whether the members are hosts with shards
+     * @param hasMoves whether those shards have three replicas, which are moved
      * @param older the jar of an older version, with which all begin and from which they are upgraded; null for none
      * @param withOlderMembers whether members of this version are told of those that are older, until there is none
      * @param folder where everything goes
@@ -83,6 +84,7 @@ final class Torture implements Run {
             boolean isLying,
             boolean isOnDisk,
             boolean isOfHosts,
+            boolean hasMoves,
             @Nullable Path older,
             boolean withOlderMembers,
             Path folder,
@@ -292,6 +294,7 @@ final class Torture implements Run {
         if (hosts != null) {
             hosts.awaitHousekeeping(CALM_TIMEOUT);
             hosts.startBank(START_TIMEOUT);
+            hosts.startMoves(START_TIMEOUT);
         }
         say("Torturing them for %s, seed %d", text(options.time), options.seed);
         Nemesis nemesis = new Nemesis(lab, members, options.folder, text -> say("%s", text));
@@ -342,6 +345,7 @@ final class Torture implements Run {
                 areEqual ? states.iterator().next() : states.toString());
         if (hosts != null) {
             checks.add(hosts.auditBank(START_TIMEOUT));
+            checks.addAll(hosts.endMoves());
         }
         readBack(clients, recorder);
         judge(recorder, nemesis);

@@ -123,6 +123,12 @@ public final class TortureCommand implements Callable<Integer> {
                             + " shards, and a bank. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's files). No backups are taken.")
     private boolean isOfHosts;
 
+    @Option(
+            names = "--moves",
+            description =
+                    "With --hosts, then 4 by default: each shard has three replicas, which are moved all the time.")
+    private boolean hasMoves;
+
     @Option(names = Hosts.AS_HOST, hidden = true, arity = "1..*", description = "This process is a tortured host.")
     private @Nullable List<String> hostArguments;
 
@@ -184,6 +190,9 @@ public final class TortureCommand implements Callable<Integer> {
                 !isOnDisk || (!isOfStore && older == null),
                 "--on-disk: cannot be given with --store or --upgrade-from");
         require(!isOfHosts || (!isOfStore && older == null), "--hosts: cannot be given with --store or --upgrade-from");
+        require(
+                !hasMoves || (isOfHosts && (nodes == null || nodes > 3)),
+                "--moves: needs --hosts, and more than 3 --nodes");
         for (Fault fault : faults()) {
             require(isOfHosts || !fault.needsHosts(), "--faults: " + fault + " needs --hosts");
         }
@@ -271,6 +280,9 @@ public final class TortureCommand implements Callable<Integer> {
         if (isOfHosts) {
             command.add("--hosts");
         }
+        if (hasMoves) {
+            command.add("--moves");
+        }
         if (older != null) {
             command.addAll(List.of("--upgrade-from", older.toString()));
         }
@@ -296,7 +308,7 @@ public final class TortureCommand implements Callable<Integer> {
     private int torture() throws IOException, InterruptedException {
         long chosen = seed == null ? 0 : seed;
         Path where = folder();
-        int defaultNodes = isOfStore || isOfHosts ? 3 : (int) Math.floorMod(chosen, 3L) + 3;
+        int defaultNodes = hasMoves ? 4 : isOfStore || isOfHosts ? 3 : (int) Math.floorMod(chosen, 3L) + 3;
         Torture.Options asked = new Torture.Options(
                 time(),
                 nodes == null ? defaultNodes : nodes,
@@ -305,6 +317,7 @@ public final class TortureCommand implements Callable<Integer> {
                 isLying,
                 isOnDisk,
                 isOfHosts,
+                hasMoves,
                 older == null ? null : older.toRealPath(),
                 withOlderMembers,
                 where,
@@ -382,6 +395,7 @@ public final class TortureCommand implements Callable<Integer> {
                                         ",", faults.stream().map(Fault::name).toList()))
                 + (isOfStore ? " --store" : "")
                 + (isOfHosts ? " --hosts" : "")
+                + (hasMoves ? " --moves" : "")
                 + (isOnDisk ? " --on-disk" : "")
                 + (isLying ? " --lying-disk" : "")
                 + (older == null ? "" : " --upgrade-from " + older)

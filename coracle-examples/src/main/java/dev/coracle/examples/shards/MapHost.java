@@ -1,14 +1,16 @@
 package dev.coracle.examples.shards;
 
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
-/** One of the processes that hold the map. Each has a replica of every shard. */
+/** One of the processes that hold the map. Each shard has replicas on three of them. */
 public final class MapHost {
     static final String MAP = "map";
     static final int SHARDS = 16;
@@ -18,14 +20,15 @@ public final class MapHost {
     /**
      * Runs a host until the standard input ends.
      *
-     * @param arguments the data directory, this host's address, and the addresses of all hosts
+     * @param arguments the data directory, this host's address, and the addresses of the first three hosts
      */
     public static void main(String[] arguments) throws StartException, StorageException, IOException {
-        RaftHost host = RaftHost.builder()
+        String[] founders = Arrays.copyOfRange(arguments, 2, arguments.length);
+        RaftHostBuilder builder = RaftHost.builder()
                 .dataDirectory(Path.of(arguments[0]))
                 .raftAddress(arguments[1])
-                .founders(Arrays.copyOfRange(arguments, 2, arguments.length))
-                .shards(MAP, MapShard.TYPE, SHARDS)
+                .shards(MAP, MapShard.TYPE.replicas(3), SHARDS);
+        RaftHost host = (List.of(founders).contains(arguments[1]) ? builder.founders(founders) : builder.join(founders))
                 .start();
         try (host) {
             System.in.transferTo(OutputStream.nullOutputStream());

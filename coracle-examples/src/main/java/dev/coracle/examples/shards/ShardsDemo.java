@@ -3,6 +3,7 @@ package dev.coracle.examples.shards;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
 import dev.coracle.examples.Folders;
@@ -15,9 +16,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -30,10 +33,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The command {@code demo shards}: writes to the map from a client, kills a host meanwhile, and reads everything back. */
+/** The command {@code demo shards}: writes to the map from a client, kills a host meanwhile, adds a fourth, and reads everything back. */
 @Command(
         name = "shards",
-        description = "Starts three hosts of a map with 16 shards, kills one, and checks that nothing is lost.")
+        description =
+                "Starts three hosts of a map with 16 shards, kills one, adds a fourth, and checks that nothing is lost.")
 public final class ShardsDemo implements Callable<Integer> {
     private static final int KEYS = 2_000;
     private static final int INTERRUPTED = 130;
@@ -100,6 +104,10 @@ public final class ShardsDemo implements Callable<Integer> {
         hosts.start(victim.address());
         awaitLeaders(client, 3);
 
+        print("Starting a fourth host");
+        hosts.add();
+        showMoves(client);
+
         List<CompletableFuture<Boolean>> reads = IntStream.range(0, KEYS)
                 .mapToObj(i -> map.of(key(i)).query(new Get(key(i))).thenApply(value(i)::equals))
                 .toList();
@@ -145,6 +153,30 @@ public final class ShardsDemo implements Callable<Integer> {
             Thread.sleep(POLL_MILLIS);
         }
         throw new IOException(hosts + " hosts did not share the leaderships within " + TIMEOUT.toSeconds() + " s");
+    }
+
+    /** Prints each move to the fourth host, until the replicas are even. */
+    private void showMoves(HostClient client) throws IOException, InterruptedException, ExecutionException {
+        Set<String> shown = new HashSet<>();
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+        while (System.nanoTime() - deadlineNanos < 0) {
+            PlacementStatus status = client.placement().get();
+            for (PlacementStatus.Move move : status.moving()) {
+                if (!move.from().isEmpty() && shown.add(move.group())) {
+                    print(
+                            "  %s moves from host %d to host %d",
+                            move.group(), move.from().get(0), move.to());
+                }
+            }
+            if (status.isSettled()
+                    && status.hosts().size() == 4
+                    && status.hosts().stream().allMatch(host -> host.replicas() > 0)) {
+                status.hosts().forEach(host -> print("  host %d has %d replicas", host.id(), host.replicas()));
+                return;
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+        throw new IOException("the fourth host did not get its share within " + TIMEOUT.toSeconds() + " s");
     }
 
     private static String key(int number) {

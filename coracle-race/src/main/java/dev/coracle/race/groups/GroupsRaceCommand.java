@@ -27,7 +27,8 @@ public final class GroupsRaceCommand implements Callable<Integer> {
         RATE,
         SINGLE,
         SIZE,
-        BLOCKED
+        BLOCKED,
+        GROW
     }
 
     @Spec
@@ -35,9 +36,10 @@ public final class GroupsRaceCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "PART",
-            description = "rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
-                    + " host of 256 groups needs, and how long its failover and its start take. blocked: the latency"
-                    + " of the other groups while eight state machines block. Default: all.")
+            description =
+                    "rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
+                            + " host of 256 groups needs, and how long its failover and its start take. blocked: the latency"
+                            + " of the other groups while eight state machines block. grow: from three hosts to six, with three replicas of each group. Default: all.")
     private List<Part> parts = List.of(Part.values());
 
     @Mixin
@@ -63,6 +65,8 @@ public final class GroupsRaceCommand implements Callable<Integer> {
                     case SINGLE -> race.single();
                     case SIZE -> race.size();
                     case BLOCKED -> race.blocked();
+                    case GROW ->
+                        new GrowthRace(trials, options.warmUp(), options.turn().multipliedBy(options.turns())).run();
                 };
                 table.print(out);
                 out.println();

@@ -96,8 +96,7 @@ final class Hosts implements AutoCloseable {
     }
 
     /** Sends an order whose work takes {@code time}, and waits for its answer. */
-    private static String ask(TrialProcess process, String order, Duration time)
-            throws InterruptedException, TrialException {
+    static String ask(TrialProcess process, String order, Duration time) throws InterruptedException, TrialException {
         process.tell(order);
         long deadlineNanos = System.nanoTime() + time.plus(PATIENCE).toNanos();
         while (System.nanoTime() - deadlineNanos < 0) {

@@ -5,9 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.coracle.Consistency;
-import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
-import dev.coracle.HostStatus;
+import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
@@ -19,9 +18,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 
@@ -36,6 +34,9 @@ public final class HostProgram {
     public static final String EVENTS = "--events";
     /** The option with the file of the bank's bookings. */
     public static final String STATEMENT = "--statement";
+
+    /** The option with the number of replicas of each shard; 0 for one on every host. */
+    public static final String REPLICAS = "--replicas";
 
     private static final int SEGMENT_BYTES = 256 << 10;
 
@@ -55,13 +56,14 @@ public final class HostProgram {
     public static String run(List<String> arguments, boolean isOnDisk) throws IOException, InterruptedException {
         List<String> founders = List.of(option(arguments, FOUNDERS).split(",", -1));
         GroupType<Shard.Request, String, Shard> type = ShardedMap.type(isOnDisk);
+        int replicas = Integer.parseInt(option(arguments, REPLICAS));
         try (RaftHost host = BankHost.declare(RaftHost.builder(), Path.of(option(arguments, STATEMENT)))
                 .raftAddress(option(arguments, "--raft-addr"))
                 .dataDirectory(Path.of(option(arguments, "--data-dir")))
                 .founders(founders.toArray(String[]::new))
                 .segmentBytes(SEGMENT_BYTES)
                 .storageObserver(new Events(Path.of(option(arguments, EVENTS))))
-                .shards(ShardedMap.NAME, type, ShardedMap.SHARDS)
+                .shards(ShardedMap.NAME, replicas == 0 ? type : type.replicas(replicas), ShardedMap.SHARDS)
                 .start()) {
             new HostProgram(host, type, founders).serve(HostPort.parse(option(arguments, "--web-server"), "address"));
             return host.stopped().get().text();
@@ -102,7 +104,7 @@ public final class HostProgram {
         return switch (path[1]) {
             case "store" -> {
                 long key = Long.parseLong(path[2]);
-                yield isStale
+                yield isStale && host.status(map.groupOf(key)).isPresent()
                         ? ShardedMap.await(
                                 replica(map.groupOf(key)).read(Consistency.STALE, shard -> shard.value(path[2])))
                         : map.send(key, path.length > 3 ? path[3] : null);
@@ -125,24 +127,40 @@ public final class HostProgram {
                 : new Answer(503, "another host leads");
     }
 
-    /** A hash of each shard of the map, read linearizably. It fails unless exactly the present hosts vote in every group. */
+    /**
+     * A hash of each shard of the map, read linearizably: from this host's replica, unless replicas move. It fails unless each group
+     * has all its voters, and no others than the present hosts.
+     */
     private Answer digest() {
-        HostStatus status = host.status();
-        List<Long> hosts = status.hosts().stream().map(member -> member.id()).toList();
+        PlacementStatus places = host.placement().join();
+        List<Long> hosts = places.hosts().stream().map(PlacementStatus.Host::id).toList();
+        if (hosts.size() != founders.size()
+                || !places.obstacles().isEmpty()
+                || places.groups().stream().noneMatch(group -> isShard(group.name()))) {
+            return new Answer(503, places.toString());
+        }
         List<String> hashes = new ArrayList<>();
         int count = 0;
-        for (GroupStatus group : status.groups()) {
-            if (hosts.size() != founders.size() || !group.voters().equals(hosts)) {
+        for (PlacementStatus.Group group : places.groups()) {
+            boolean isWhole = group.replicas() > 0
+                    ? hosts.containsAll(group.hosts()) && group.hosts().size() >= group.replicas()
+                    : host.status(group.name()).orElseThrow().voters().equals(hosts);
+            if (!isWhole) {
                 return new Answer(503, "the hosts are " + hosts + ", and " + group);
             }
-            if (!group.name().startsWith(ShardedMap.NAME + "/")) {
-                continue;
+            if (isShard(group.name())) {
+                CompletableFuture<String> digest = group.replicas() > 0
+                        ? host.client(group.name(), type).query(new Shard.Summary())
+                        : replica(group.name()).read(Shard::summary);
+                String[] parts = digest.join().split(" ", -1);
+                count += Integer.parseInt(parts[0]);
+                hashes.add(parts[1]);
             }
-            Map<String, String> entries =
-                    replica(group.name()).read(Shard::entries).join();
-            count += entries.size();
-            hashes.add(HexFormat.of().toHexDigits(entries.toString().hashCode()));
         }
         return new Answer(200, "{\"entries\": " + count + ", \"shards\": \"" + String.join(" ", hashes) + "\"}");
+    }
+
+    private static boolean isShard(String group) {
+        return group.startsWith(ShardedMap.NAME + "/");
     }
 }

@@ -7,6 +7,7 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.rocksdb.RocksDbStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -20,6 +21,9 @@ interface Shard extends QueryableStateMachine<Shard.Request, String> {
 
     /** A query. */
     record Get(String key) implements Request {}
+
+    /** The query for the {@link #summary}. */
+    record Summary() implements Request {}
 
     /** The value at a key; empty if there is none. */
     String value(String key);
@@ -39,7 +43,14 @@ interface Shard extends QueryableStateMachine<Shard.Request, String> {
 
     @Override
     default String query(Request query) {
-        return value(((Get) query).key());
+        return query instanceof Get get ? value(get.key()) : summary();
+    }
+
+    /** The number of entries and their hash, with a space between them. */
+    default String summary() {
+        Map<String, String> entries = entries();
+        return entries.size() + " "
+                + HexFormat.of().toHexDigits(entries.toString().hashCode());
     }
 
     /** A shard on the heap. */

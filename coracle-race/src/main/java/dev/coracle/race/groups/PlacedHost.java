@@ -1,0 +1,134 @@
+package dev.coracle.race.groups;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.race.Node;
+import dev.coracle.race.Site;
+import dev.coracle.race.Trial;
+import dev.coracle.race.store.Service;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+
+/** A process of {@code race groups grow}: one host of shards with three replicas. It answers each order with a number. */
+final class PlacedHost implements StorageObserver {
+    static final String SHARDS = "recent";
+    static final int SHARD_COUNT = 96;
+
+    /** How many commands a shard keeps. */
+    static final int KEPT_COMMANDS = 500;
+
+    private static final LongAdder STARTED_REPLICAS = new LongAdder();
+
+    static final GroupType<byte[], Long, Recent> TYPE = GroupType.<byte[], Long, Recent>of(
+                    "recent",
+                    name -> {
+                        STARTED_REPLICAS.increment();
+                        return new Recent();
+                    },
+                    Codec.bytes(),
+                    Codec.int64())
+            .replicas(3);
+
+    /** An order. */
+    enum Figure {
+        /** The bytes on the heap after a collection, beyond those before the host started. */
+        HEAP,
+        /** The bytes that the log has synced. */
+        WRITTEN,
+        PROCESSOR_NANOS,
+        STARTED_REPLICAS
+    }
+
+    /** Keeps its last commands. */
+    static final class Recent implements StateMachine<byte[], Long> {
+        private final Deque<byte[]> commands = new ArrayDeque<>();
+
+        @Override
+        public Long apply(byte[] command) {
+            commands.add(command);
+            if (commands.size() > KEPT_COMMANDS) {
+                commands.remove();
+            }
+            return (long) commands.size();
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            List<byte[]> pinned = List.copyOf(commands);
+            return out -> {
+                for (byte[] command : pinned) {
+                    out.write(command);
+                }
+            };
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            commands.clear();
+            for (byte[] next = in.readNBytes(BlockingCounter.COMMAND_BYTES);
+                    next.length > 0;
+                    next = in.readNBytes(BlockingCounter.COMMAND_BYTES)) {
+                commands.add(next);
+            }
+        }
+    }
+
+    private final LongAdder written = new LongAdder();
+
+    private PlacedHost() {}
+
+    static String address(Site site, int number) {
+        return Site.HOST + ":" + site.ports().get(number);
+    }
+
+    /** @param arguments the host's number from 0, and the site. The first three found the cluster, and the others join it */
+    public static void main(String[] arguments) throws InterruptedException, StartException, StorageException {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
+        BlockingQueue<String> orders = Trial.readOrders();
+        int number = Integer.parseInt(arguments[0]);
+        Site site = Site.parse(Arrays.asList(arguments).subList(1, arguments.length));
+        String[] founders = IntStream.range(0, Node.COUNT)
+                .mapToObj(first -> address(site, first))
+                .toArray(String[]::new);
+        PlacedHost process = new PlacedHost();
+        long emptyBytes = Service.usedHeapBytes();
+        RaftHostBuilder builder = RaftHost.builder()
+                .raftAddress(address(site, number))
+                .dataDirectory(site.folder().resolve("host-" + number))
+                .shards(SHARDS, TYPE, SHARD_COUNT)
+                .storageObserver(process);
+        RaftHost unused = (number < Node.COUNT ? builder.founders(founders) : builder.join(founders)).start();
+        while (true) {
+            Trial.answer(String.valueOf(
+                    switch (Figure.valueOf(orders.take())) {
+                        case HEAP -> Service.usedHeapBytes() - emptyBytes;
+                        case WRITTEN -> process.written.sum();
+                        case PROCESSOR_NANOS ->
+                            ProcessHandle.current()
+                                    .info()
+                                    .totalCpuDuration()
+                                    .orElseThrow()
+                                    .toNanos();
+                        case STARTED_REPLICAS -> STARTED_REPLICAS.sum();
+                    }));
+        }
+    }
+
+    @Override
+    public void onSync(long nanos, long bytes, long records) {
+        written.add(bytes);
+    }
+}
