@@ -1,6 +1,7 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.HostClient;
+import dev.coracle.RaftException;
 import dev.coracle.cli.torture.Shell.ShellException;
 import dev.coracle.cli.torture.Torture.Check;
 import dev.coracle.cli.torture.host.Events;
@@ -28,6 +29,7 @@ final class Hosts implements AutoCloseable {
     static final String AS_HOST = "--as-host";
 
     private static final int CUSTOMERS_IN_FLIGHT = 2;
+    private static final int MAX_CONNECT_TRIES = 10;
 
     private final Torture.Options options;
     private final List<Member> members;
@@ -68,8 +70,18 @@ final class Hosts implements AutoCloseable {
 
     /** Opens a {@link HostClient}, which chooses the hosts by itself. */
     Clients.Route connect(Duration timeout) {
-        ShardedMap map = ShardedMap.of(open(timeout), options.isOnDisk());
-        return (member, key, value) -> map.send(key, value);
+        HostClient client = open(timeout);
+        for (int tries = 1; ; tries++) {
+            try {
+                ShardedMap map = ShardedMap.of(client, options.isOnDisk());
+                return (member, key, value) -> map.send(key, value);
+            } catch (RaftException late) {
+                // A client's first request loads its classes, which on a busy machine takes longer than the timeout.
+                if (tries == MAX_CONNECT_TRIES) {
+                    throw late;
+                }
+            }
+        }
     }
 
     private HostClient open(Duration timeout) {

@@ -14,6 +14,7 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.planning.Overview;
+import dev.coracle.internal.planning.Plan;
 import dev.coracle.internal.planning.Planner;
 import dev.coracle.internal.planning.Survey;
 import dev.coracle.internal.rpc.Calls;
@@ -141,7 +142,8 @@ public final class Mover {
     private Overview overview(Survey answers) {
         CatalogueState state = catalogue.get();
         Set<Long> failed = root.leader() == root.id() ? failedMoves(state, answers) : Set.of();
-        return new Overview(state, answers, planner(state, answers).plan(failed));
+        Plan plan = planner(state, answers).plan(failed);
+        return new Overview(state, answers, Set.copyOf(avoidedNanos.keySet()), plan);
     }
 
     private Planner planner(CatalogueState state, Survey answers) {

@@ -8,11 +8,16 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the catalogue, the hosts' answers and the plan for operators. */
-public record Overview(CatalogueState state, Survey survey, Plan plan) {
+/**
+ * Describes the catalogue, the hosts' answers and the plan for operators.
+ *
+ * @param avoided the hosts that get no replica, because a move to them has failed
+ */
+public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, Plan plan) {
     /** @param doubts further obstacles */
     public PlacementStatus status(List<String> doubts) {
         return new PlacementStatus(
@@ -59,12 +64,17 @@ public record Overview(CatalogueState state, Survey survey, Plan plan) {
     private PlacementStatus.Host host(long id) {
         HostProfile profile = survey.profiles().get(id);
         String problem = profile == null ? "it does not answer" : profile.shortage();
+        if (problem.isEmpty() && !state.hosts().contains(id)) {
+            problem = "it does not vote";
+        } else if (problem.isEmpty() && avoided.contains(id)) {
+            problem = "a recent move to it has failed";
+        }
         return new PlacementStatus.Host(
                 id,
                 survey.zoneOf(id),
                 state.groupsOn(id).size(),
                 profile == null ? 0 : profile.leading().size(),
-                problem.isEmpty() && !state.hosts().contains(id) ? "it does not vote" : problem);
+                problem);
     }
 
     private PlacementStatus.Group group(GroupRow row) {

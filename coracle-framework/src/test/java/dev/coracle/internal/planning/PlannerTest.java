@@ -269,8 +269,9 @@ class PlannerTest {
         addHosts("a", "b", "c");
         declare("carts", 4, 3);
         addHosts("a");
-        PlacementStatus status =
-                new Overview(catalogue.state(), survey(), planner().plan(Set.of())).status(List.of("a doubt"));
+        PlacementStatus status = new Overview(
+                        catalogue.state(), survey(), Set.of(), planner().plan(Set.of()))
+                .status(List.of("a doubt"));
         fuzz(status, PlacementCall.encode(status), PlacementCall::decode);
         HostProfile profile = survey().profiles().get(1L);
         fuzz(profile, profile.encode(), HostProfile::decode);

@@ -64,6 +64,8 @@ final class GrowthRace {
             // The start of three JVMs on the same processors is no part of the measurement.
             client.pauseMoves().join();
             startThree();
+            double emptyBytes =
+                    Double.parseDouble(Hosts.ask(processes.get(Node.COUNT), Figure.HEAP.name(), Duration.ZERO));
             long started = sum(Figure.STARTED_REPLICAS);
             long beginNanos = System.nanoTime();
             client.resumeMoves().join();
@@ -77,7 +79,7 @@ final class GrowthRace {
             } while (!client.placement().join().isSettled());
             double seconds = (System.nanoTime() - beginNanos) / 1e9;
             long moved = sum(Figure.STARTED_REPLICAS) - started;
-            return table(before, measure(meter), growth, seconds, moved);
+            return table(before, measure(meter), emptyBytes, growth, seconds, moved);
         } finally {
             trials.discard(processes.stream().map(TrialProcess::process).toList(), site);
         }
@@ -126,11 +128,16 @@ final class GrowthRace {
         return sum;
     }
 
-    private static MarkdownTable table(Needs before, Needs after, List<Sample> growth, double seconds, long moved) {
+    private static MarkdownTable table(
+            Needs before, Needs after, double emptyBytes, List<Sample> growth, double seconds, long moved) {
         MarkdownTable table = new MarkdownTable(
                 List.of(format("%d shards with three replicas, %s", PlacedHost.SHARD_COUNT, STEADY.text())),
                 List.of("three hosts", "six hosts", "ratio"));
-        addRow(table, "a host's heap in MiB", before.heapBytes / (1 << 20), after.heapBytes / (1 << 20));
+        addRow(
+                table,
+                "a host's heap in MiB, beyond that of one without replicas",
+                (before.heapBytes - emptyBytes) / (1 << 20),
+                (after.heapBytes - emptyBytes) / (1 << 20));
         addRow(table, "KiB a second into its log", before.bytesPerSecond / 1_024, after.bytesPerSecond / 1_024);
         addRow(table, "% of a core", 100 * before.processorShare, 100 * after.processorShare);
         addRow(table, "p99 in ms", before.p99Millis, after.p99Millis);

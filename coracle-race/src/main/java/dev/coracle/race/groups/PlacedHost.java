@@ -33,22 +33,17 @@ final class PlacedHost implements StorageObserver {
     private static final LongAdder STARTED_REPLICAS = new LongAdder();
 
     static final GroupType<byte[], Long, Recent> TYPE = GroupType.<byte[], Long, Recent>of(
-                    "recent",
-                    name -> {
-                        STARTED_REPLICAS.increment();
-                        return new Recent();
-                    },
-                    Codec.bytes(),
-                    Codec.int64())
+                    "recent", name -> new Recent(), Codec.bytes(), Codec.int64())
             .replicas(3);
 
     /** An order. */
     enum Figure {
-        /** The bytes on the heap after a collection, beyond those before the host started. */
+        /** The bytes on the heap after a collection. */
         HEAP,
         /** The bytes that the log has synced. */
         WRITTEN,
         PROCESSOR_NANOS,
+        /** The replicas that have been given any state. */
         STARTED_REPLICAS
     }
 
@@ -58,11 +53,18 @@ final class PlacedHost implements StorageObserver {
 
         @Override
         public Long apply(byte[] command) {
+            countStart();
             commands.add(command);
             if (commands.size() > KEPT_COMMANDS) {
                 commands.remove();
             }
             return (long) commands.size();
+        }
+
+        private void countStart() {
+            if (commands.isEmpty()) {
+                STARTED_REPLICAS.increment();
+            }
         }
 
         @Override
@@ -77,6 +79,7 @@ final class PlacedHost implements StorageObserver {
 
         @Override
         public void restore(InputStream in) throws IOException {
+            countStart();
             commands.clear();
             for (byte[] next = in.readNBytes(BlockingCounter.COMMAND_BYTES);
                     next.length > 0;
@@ -104,7 +107,6 @@ final class PlacedHost implements StorageObserver {
                 .mapToObj(first -> address(site, first))
                 .toArray(String[]::new);
         PlacedHost process = new PlacedHost();
-        long emptyBytes = Service.usedHeapBytes();
         RaftHostBuilder builder = RaftHost.builder()
                 .raftAddress(address(site, number))
                 .dataDirectory(site.folder().resolve("host-" + number))
@@ -114,7 +116,7 @@ final class PlacedHost implements StorageObserver {
         while (true) {
             Trial.answer(String.valueOf(
                     switch (Figure.valueOf(orders.take())) {
-                        case HEAP -> Service.usedHeapBytes() - emptyBytes;
+                        case HEAP -> Service.usedHeapBytes();
                         case WRITTEN -> process.written.sum();
                         case PROCESSOR_NANOS ->
                             ProcessHandle.current()

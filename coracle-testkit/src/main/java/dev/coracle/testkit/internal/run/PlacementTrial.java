@@ -44,6 +44,11 @@ final class PlacementTrial {
     private static final int USUAL_REPLICAS = 3;
     private static final Duration STILL_TIME = Duration.ofNanos(6 * Timing.ELECTION_NANOS);
 
+    /** How often a healthy cluster may be found unsettled, each time after the {@link #STILL_TIME}. */
+    private static final int MAX_LOOKS = 8;
+
+    private static final String AVOIDED = "the planner still avoids a host";
+
     /** Fits a drain, whose time grows with the most groups that there can be. */
     private static final Duration CALL_LIMIT = Inspections.REPORT_TIMEOUT.plus(Timing.REQUEST_TIMEOUT.multipliedBy(8));
 
@@ -278,10 +283,12 @@ final class PlacementTrial {
         void awaitRest() {
             cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(wishes.get(changing))));
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+            int looks = 0;
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
+                looks += flaw.equals(AVOIDED) ? 0 : 1;
                 RunSteps.require(
                         flaw.contains("files") ? Invariant.MOVES_LEAVE_NOTHING : Invariant.PLACEMENT_SETTLES,
-                        processes.time().compareTo(end) < 0,
+                        looks < MAX_LOOKS && processes.time().compareTo(end) < 0,
                         flaw + ": " + cluster);
             }
         }
@@ -298,6 +305,9 @@ final class PlacementTrial {
                 return "replicas still move";
             }
             PlacementStatus status = call.join();
+            if (status.hosts().stream().anyMatch(host -> host.problem().contains("has failed"))) {
+                return AVOIDED;
+            }
             boolean isShort = wishes.values().stream()
                     .anyMatch(count -> count > operator.voters().size());
             if (status.moving().stream().anyMatch(move -> move.to() != 0 || !isShort)
