@@ -47,6 +47,8 @@ final class PlacementTrial {
     /** How often a healthy cluster may be found unsettled, each time after the {@link #STILL_TIME}. */
     private static final int MAX_LOOKS = 8;
 
+    private static final int MAX_MOVES_PER_GROUP = 20;
+
     private static final String AVOIDED = "the planner still avoids a host";
 
     /** Fits a drain, whose time grows with the most groups that there can be. */
@@ -123,6 +125,8 @@ final class PlacementTrial {
         /** Whether the cluster has had fewer voters than a group should have replicas. */
         private boolean wasShort;
 
+        private int movesAfterFaults;
+
         private Run(HostCluster cluster, Operator operator, RunSteps steps, BooleanSupplier isInTrial) {
             this.cluster = cluster;
             this.processes = cluster.processes();
@@ -137,6 +141,14 @@ final class PlacementTrial {
             cluster.setAtLostVote(voters -> wasShort |= voters.size() < USUAL_REPLICAS);
             for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
                 group.setAtLostVote(voters -> {
+                    if (over
+                            && ++movesAfterFaults
+                                    > MAX_MOVES_PER_GROUP
+                                            * cluster.hostedGroups().size()) {
+                        processes.violated(
+                                Invariant.PLACEMENT_SETTLES,
+                                movesAfterFaults + " replicas have moved since the faults: " + cluster);
+                    }
                     if (voters.size() < USUAL_REPLICAS && !wasShort && group.isAssigned()) {
                         processes.violated(
                                 Invariant.MOVES_ADD_FIRST,

@@ -65,6 +65,9 @@ public final class SnapshotReception {
      */
     private @Nullable Path unrecorded;
 
+    /** The group of that file. A later fault may have been aimed at another. */
+    private long unrecordedGroup;
+
     private long faultsEndedNanos = Long.MAX_VALUE;
 
     SnapshotReception(EventQueue events) {
@@ -146,6 +149,7 @@ public final class SnapshotReception {
         killAtNextStored = null;
         events.after(0, () -> {
             unrecorded = snapshots.resolve(name);
+            unrecordedGroup = groupId;
             kill.run();
         });
         return false;
@@ -155,7 +159,7 @@ public final class SnapshotReception {
      * Checks that a restarted Raft node has deleted any snapshot file whose installation was interrupted by a crash.
      */
     void onNodeStarted(long groupId, SimDisk disk) {
-        if (groupId != group) {
+        if (groupId != unrecordedGroup) {
             return;
         }
         Path file = unrecorded;
