@@ -205,7 +205,9 @@ public final class StoppedHost implements AutoCloseable {
     public void backup(OutputStream out) throws IOException, StorageException {
         for (String group : stored.catalogue().groups().keySet()) {
             if (stored.row(group).replicaOn(id()) == null) {
-                throw new StorageException(stored.noSuchGroup(group) + ". Take it from another survivor");
+                throw new StorageException(
+                        stored.noSuchGroup(group)
+                                + ". Take it from another survivor: StoppedHost.backup(groups, out) writes the groups that a host has, and a restore combines such backups");
             }
         }
         backup(groups(), out);

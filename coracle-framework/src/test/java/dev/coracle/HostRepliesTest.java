@@ -64,7 +64,8 @@ class HostRepliesTest {
                 List.of(Member.voter(2, "h:1")),
                 List.of(new GroupStatus(
                         "a", "t", 77, GroupStatus.State.STOPPED, 3, 4, 6, 5, List.of(2L, 3L), -1, Optional.of("x"))));
-        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS + "ff")).status()).isEqualTo(status);
+        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS + "00000000ff")).status())
+                .isEqualTo(status);
     }
 
     /** What is new stands behind each group, where older clients do not read. */
@@ -85,9 +86,12 @@ class HostRepliesTest {
                 List.of("w"),
                 "u");
         HostStatusCall.Content content = new HostStatusCall.Content(
-                2, List.of(Member.voter(2, "h:1")), List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)));
+                2,
+                List.of(Member.voter(2, "h:1")),
+                List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
+                List.of());
         assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_WARNINGS);
-        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "ff")))
+        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "00000000ff")))
                 .isEqualTo(content);
     }
 
@@ -108,6 +112,9 @@ class HostRepliesTest {
         mutate(LOCATIONS, GroupLocations::decode);
         mutate(STATUS, HostStatusCall::decode);
         mutate(STATUS_WITH_WARNINGS, HostStatusCall::decode);
+        mutate(
+                STATUS_WITH_WARNINGS + "00000001" + "0000000167" + "00000003" + "000000010000000000000002",
+                HostStatusCall::decode);
     }
 
     private static void mutate(String sound, Calls.Decoder<?> decoder) {

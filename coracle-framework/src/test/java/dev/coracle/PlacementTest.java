@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -140,6 +141,56 @@ class PlacementTest {
         }
         until("three replicas", () -> restored.placement().join().isSettled());
         Hosts.awaitVoters(restored, restored.members().stream().map(Member::id).toArray(Long[]::new));
+    }
+
+    @Test
+    @Tag("slow")
+    void aGroupServesANewClientWithoutAMajorityOfTheHostsAndASilentOneIsNotForgotten() throws Exception {
+        hosts.startThree(host -> host.shards("sums", SUM.replicas(1), 3));
+        awaitShares(1, 1, 1);
+        until("a restart is allowed", () -> client.canStop(2).join().allowsRestart());
+        String kept = hosts.get(1).status().groups().get(0).name();
+        String silent = hosts.get(3).status().groups().get(0).name();
+        addToAll(client.shards("sums", SUM), 1);
+
+        hosts.get(3).close();
+        assertThat(client.canStop(3).join().toString()).contains("\"" + silent + "\" may have its last copy on node 3");
+
+        hosts.get(2).close();
+        until(
+                "the hosts have no leader",
+                () -> hosts.get(1).memberStatus().join().leader() == 0);
+        try (HostClient fresh = HostClient.builder()
+                .addresses(hosts.address(1))
+                .requestTimeout(PATIENCE)
+                .open()) {
+            assertThat(fresh.client(kept, SUM).propose(1L).join()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aPromotionEndsARemovalThatWaits() throws Exception {
+        hosts.startThree(host -> host.shards("sums", SUM.replicas(1), 3));
+        awaitShares(1, 1, 1);
+        // Without its only replica, the group cannot move.
+        hosts.get(3)
+                .replica(hosts.get(3).status().groups().get(0).name())
+                .orElseThrow()
+                .close();
+        CompletableFuture<?> removal = client.remove(3);
+        until("the demotion", () -> client.members().join().get(2).role() == Member.Role.LEARNER);
+
+        try (ClusterClient console = ClusterClient.open(List.of(hosts.address(1)))) {
+            until(
+                    "the promotion",
+                    () -> console.change(MemberChanges.none().promote(3))
+                            .handle((done, failure) -> failure == null)
+                            .join());
+        }
+
+        assertThatThrownBy(removal::join).hasMessageContaining("has promoted node 3 meanwhile");
+        assertThat(client.members().join()).noneMatch(member -> member.role() == Member.Role.LEARNER);
     }
 
     @Test

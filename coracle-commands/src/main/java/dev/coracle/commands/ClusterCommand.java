@@ -195,7 +195,8 @@ public final class ClusterCommand implements Runnable {
                     client.backup(out);
                 } catch (IOException e) {
                     // Hosts refuse that request, before anything is written.
-                    if (!RunningCluster.areHosts(client)) {
+                    if (!RunningCluster.areHosts(client)
+                            && !String.valueOf(e.getMessage()).contains("this is a RaftHost")) {
                         throw e;
                     }
                     backupHosts(out, options);

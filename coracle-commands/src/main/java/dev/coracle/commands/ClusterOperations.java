@@ -10,6 +10,7 @@ import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
+import dev.coracle.PlacementStatus;
 import dev.coracle.SnapshotTransfer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -304,6 +305,12 @@ final class ClusterOperations {
             RunningCluster.member(client, id);
             try (HostClient hosts = cluster.openHosts()) {
                 RunningCluster.await(hosts.removeLost(id));
+                // Older hosts know no obstacles.
+                hosts.placement()
+                        .thenApply(PlacementStatus::obstacles)
+                        .exceptionally(unknown -> List.of())
+                        .join()
+                        .forEach(text -> out.println(GroupTable.visible(text)));
             }
             printMembers(client, out);
             return 0;

@@ -10,7 +10,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +68,16 @@ final class GroupSurvey {
         if (survey.answers.isEmpty()) {
             throw new CommandFailedException(GroupTable.visible(String.join("; ", survey.silences)));
         }
-        if (name != null) {
-            survey.replicas.keySet().retainAll(GroupChoice.matching(survey.replicas.keySet(), List.of(name)));
+        Set<String> all = new TreeSet<>(survey.replicas.keySet());
+        all.addAll(GroupChoice.existing(client));
+        List<String> chosen = name == null ? List.copyOf(all) : GroupChoice.matching(all, List.of(name));
+        survey.replicas.keySet().retainAll(chosen);
+        List<String> unheard = chosen.stream()
+                .filter(group -> !survey.replicas.containsKey(group))
+                .toList();
+        if (!unheard.isEmpty()) {
+            survey.silences.add(
+                    "groups of which no replica answers: " + String.join(", ", unheard) + "; see `cluster placement`");
         }
         return survey;
     }

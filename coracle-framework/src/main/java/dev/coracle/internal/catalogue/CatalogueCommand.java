@@ -149,7 +149,7 @@ public sealed interface CatalogueCommand {
     record Rearrange(List<Step> steps) implements CatalogueCommand {
         private static final int TAG = 4;
 
-        /** @param expected the row for which the step was planned */
+        /** Applies only to the row for which it was planned. */
         public record Step(GroupRow expected, Arrangement arrangement) {}
 
         public Rearrange {
@@ -178,7 +178,7 @@ public sealed interface CatalogueCommand {
     record Settle(List<Report> reports) implements CatalogueCommand {
         private static final int TAG = 5;
 
-        /** @param removed whether the group has removed the replica for good. Otherwise the move to it is complete */
+        /** Says that a group has removed a replica for good, or else that the move to that replica is complete. */
         public record Report(String group, long key, boolean removed) {}
 
         public Settle {

@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Binds a client to one cluster. The first acceptable reply that names a leader fixes the cluster id, since a
- * member of a lost cluster may answer for ever without one. Only {@link #followRestored} changes the id.
+ * member of a lost cluster may answer for ever without one. The leader of a group on some of the hosts counts too.
+ * Only {@link #followRestored} changes the id.
  *
  * <p> Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which
  * futures complete.
@@ -166,6 +167,15 @@ public final class ClusterBinding {
                             return requireOwn(reply);
                         },
                         worker::execute);
+    }
+
+    /** Binds the client, unless it is bound, to hosts that have no leader themselves but have shown a group with one. */
+    void bindToHosts(MembersReply reply) {
+        if (id == 0) {
+            id = reply.clusterId();
+            hints.clear();
+            accept(reply);
+        }
     }
 
     private Exception wrongName(String address, ClusterIdentity found) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -139,9 +140,6 @@ final class GroupLookups {
 
     private CompletableFuture<Void> ask(MembersReply host, List<String> names, List<Lookup> lookups) {
         String address = host.address();
-        if (host.clusterId() != cluster.id()) {
-            return CompletableFuture.failedFuture(new IOException(address + ": no leader is known there"));
-        }
         suspects.remove(address);
         suspects.add(address);
         byte[] request = GroupLocations.request(names);
@@ -151,6 +149,15 @@ final class GroupLookups {
     }
 
     private void onReply(MembersReply host, GroupLocations reply, List<String> names, List<Lookup> lookups) {
+        int hosts = host.list().members().size();
+        if (reply.found().stream()
+                .anyMatch(location ->
+                        location.leaderHost() != 0 && location.row().replicas().size() < hosts)) {
+            cluster.bindToHosts(host);
+        }
+        if (host.clusterId() != cluster.id()) {
+            throw new CompletionException(new IOException(host.address() + ": no leader is known there"));
+        }
         Map<String, GroupLocations.Location> found = new HashMap<>();
         reply.found().forEach(location -> found.put(location.row().name(), location));
         boolean knowsAll = true;

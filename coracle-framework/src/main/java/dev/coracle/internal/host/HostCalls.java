@@ -159,8 +159,8 @@ final class HostCalls implements CallHandler {
                 .thenAccept(samples -> {
                     List<ReplicaReport> all =
                             samples.stream().map(ReplicaSample::report).toList();
-                    responder.answer(
-                            HostStatusCall.encode(new HostStatusCall.Content(root.id(), hosts.members(), all)));
+                    responder.answer(HostStatusCall.encode(
+                            HostStatusCall.Content.of(root.id(), hosts.members(), all, catalogue.get())));
                 });
     }
 

@@ -243,10 +243,11 @@ public final class RunningHost {
                     root.requests().timeout());
         }
         return reports.ask(replicas.own(), resources.timing.requestDeadlineNanos())
-                .thenApply(samples -> new HostStatusCall.Content(
+                .thenApply(samples -> HostStatusCall.Content.of(
                         host.id(),
                         root.view().members(),
-                        samples.stream().map(ReplicaSample::report).toList()));
+                        samples.stream().map(ReplicaSample::report).toList(),
+                        placement.catalogue()));
     }
 
     /** Whether a declared group is not created until more hosts have its type. */

@@ -228,7 +228,15 @@ public final class Reconfiguration {
     }
 
     private void afterRelease(List<Long> ids, Runnable next) {
-        local.rules().awaitRelease(local, ids, deadlineNanos, Replies.of(released -> next.run(), this::fail));
+        local.rules().awaitRelease(local, ids, deadlineNanos, Replies.of(released -> next.run(), failure -> {
+            if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
+                // A promotion has undone the change. After an unknown outcome the sender would repeat it, and so
+                // override that.
+                reply.failed(failure);
+            } else {
+                fail(failure);
+            }
+        }));
     }
 
     private void submitLast(ConfState current) {

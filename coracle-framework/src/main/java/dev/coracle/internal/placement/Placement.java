@@ -107,6 +107,10 @@ public final class Placement {
         resources.worker.execute(succession::watch);
     }
 
+    public CatalogueState catalogue() {
+        return catalogue.state();
+    }
+
     public Mover mover() {
         return mover;
     }

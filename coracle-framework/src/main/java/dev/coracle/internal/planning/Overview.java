@@ -1,6 +1,7 @@
 package dev.coracle.internal.planning;
 
 import dev.coracle.PlacementStatus;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param avoided the hosts that get no replica, because a move to them has failed
  */
 public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, Plan plan) {
-    /** @param doubts further obstacles */
+    /** The status, whose obstacles begin with {@code doubts}. */
     public PlacementStatus status(List<String> doubts) {
         return new PlacementStatus(
                 state.paused(),
@@ -41,13 +42,22 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
         }
         for (GroupRow row : state.groups().values()) {
             String trouble = troubleOfMove(row, survey);
-            if (row.assignment() != null
-                    && row.replicas().stream().noneMatch(replica -> survey.answers(replica.host()))) {
-                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + hostsOf(row));
+            if (row.assignment() != null && hostsOf(row).stream().noneMatch(survey::answers)) {
+                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + hostsOf(row)
+                        + (hostsOf(row).stream().anyMatch(survey.members()::contains)
+                                ? ". Start them"
+                                : ", and were removed. Only a backup has its state"));
             } else if (trouble != null) {
-                obstacles.add("the move of \"" + row.name() + "\" is undone unless this ends soon: " + trouble);
+                obstacles.add("the move of \"" + row.name() + "\" is undone "
+                        + (state.paused() ? "after the pause unless this ends: " : "unless this ends soon: ")
+                        + trouble);
             }
         }
+        avoided.stream()
+                .sorted()
+                .filter(state.hosts()::contains)
+                .forEach(host -> obstacles.add("a move to " + Ids.nameOf(host)
+                        + " has failed, and is tried again later; see that host's log"));
         obstacles.addAll(plan.obstacles());
         return obstacles;
     }

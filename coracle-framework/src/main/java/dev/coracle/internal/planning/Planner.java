@@ -112,7 +112,8 @@ public final class Planner {
         if (assignment == null) {
             refusal = "it runs on every host; give its type a number of replicas";
         } else if (row.target() != 0 || !row.hosts(true).isEmpty()) {
-            refusal = "it is being moved already; wait for that";
+            refusal =
+                    "it is being moved already; wait until that has ended. A pause keeps a failed move from being undone";
         } else if (!hosts.contains(from) || hosts.contains(to)) {
             refusal = "its replicas are on the hosts " + hosts
                     + "; name one of those as the source, and another as the target";
@@ -130,7 +131,7 @@ public final class Planner {
         return steps.get(0);
     }
 
-    /** @param failed the ids of the groups whose moves are to be undone */
+    /** Plans for all groups, and undoes the moves of those whose ids are in {@code failed}. */
     public Plan plan(Set<Long> failed) {
         Map<String, Optional<Integer>> agreed = new HashMap<>();
         List<GroupRow> rows = state.groups().values().stream()

@@ -7,6 +7,10 @@ import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.Assignment;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
@@ -18,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group and at the end. */
+/** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group, and behind the list of assigned groups, which is left out if it is empty. */
 public final class HostStatusCall {
     /** By their numbers on the wire. Only append to this list. */
     private static final List<GroupStatus.State> STATES =
@@ -26,8 +30,33 @@ public final class HostStatusCall {
 
     private HostStatusCall() {}
 
-    /** The content of a reply. */
-    public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas) {
+    /**
+     * A group that runs on some of the hosts.
+     *
+     * @param replicas how many it should have
+     */
+    public record Assigned(String name, int replicas, List<Long> hosts) {}
+
+    /**
+     * The content of a reply.
+     *
+     * @param assigned all such groups, also those that run elsewhere, of which no replica may be left to answer
+     */
+    public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas, List<Assigned> assigned) {
+        public static Content of(long id, List<Member> hosts, List<ReplicaReport> replicas, CatalogueState catalogue) {
+            List<Assigned> assigned = new ArrayList<>();
+            for (GroupRow row : catalogue.groups().values()) {
+                Assignment assignment = row.assignment();
+                if (assignment != null) {
+                    assigned.add(new Assigned(
+                            row.name(),
+                            assignment.replicas(),
+                            row.replicas().stream().map(ReplicaRow::host).toList()));
+                }
+            }
+            return new Content(id, hosts, replicas, assigned);
+        }
+
         public HostStatus status() {
             return new HostStatus(
                     id, hosts, replicas.stream().map(ReplicaReport::status).toList());
@@ -49,6 +78,12 @@ public final class HostStatusCall {
         ByteWriter out = MemberList.writeMembers(content.hosts(), new ByteWriter().int64(content.id()));
         out.int32(content.replicas().size());
         content.replicas().forEach(replica -> out.bytes(encodeReplica(replica)));
+        if (!content.assigned().isEmpty()) {
+            out.int32(content.assigned().size());
+            content.assigned()
+                    .forEach(group ->
+                            out.text(group.name()).int32(group.replicas()).ids(group.hosts()));
+        }
         return out.toByteArray();
     }
 
@@ -84,7 +119,11 @@ public final class HostStatusCall {
         for (int i = in.count("groups", Integer.BYTES); i > 0; i--) {
             replicas.add(readReplica(new ByteReader(in.bytes("group"))));
         }
-        return new Content(id, hosts, List.copyOf(replicas));
+        List<Assigned> assigned = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("assigned", Integer.BYTES) : 0; i > 0; i--) {
+            assigned.add(new Assigned(in.text("name"), in.int32("replicas"), in.ids("hosts")));
+        }
+        return new Content(id, hosts, List.copyOf(replicas), List.copyOf(assigned));
     }
 
     private static ReplicaReport readReplica(ByteReader in) throws MalformedException {

@@ -42,7 +42,7 @@ public final class StopSurvey {
         } else if (answers.isEmpty()) {
             restartRefusals.add("no member has told its status");
         } else {
-            judge(name, answers);
+            judge(name, answers, voters, intendedVoters);
         }
     }
 
@@ -84,7 +84,12 @@ public final class StopSurvey {
             restartRefusals.add("no host has told the status of its groups");
         }
         Map<String, Map<Long, ReplicaReport>> groups = new TreeMap<>();
+        Map<String, HostStatusCall.Assigned> assigned = new TreeMap<>();
         for (HostStatusCall.Content host : hosts) {
+            for (HostStatusCall.Assigned group : host.assigned()) {
+                assigned.put(group.name(), group);
+                groups.computeIfAbsent(group.name(), name -> Ids.byId());
+            }
             for (ReplicaReport replica : host.replicas()) {
                 // Without a cluster id, the group is only declared there.
                 if (replica.status().clusterId() != 0) {
@@ -93,12 +98,16 @@ public final class StopSurvey {
                 }
             }
         }
-        groups.forEach((name, replicas) -> judge("the group \"" + name + "\"", replicas));
+        groups.forEach((name, replicas) -> {
+            HostStatusCall.Assigned group =
+                    assigned.getOrDefault(name, new HostStatusCall.Assigned(name, intendedVoters, voters));
+            judge("the group \"" + name + "\"", replicas, group.hosts(), Math.min(intendedVoters, group.replicas()));
+        });
     }
 
-    private void judge(String name, Map<Long, ReplicaReport> replicas) {
-        Quorum quorum = new Quorum(name, replicas, voters);
-        String exemption = quorum.exemption(id, intendedVoters);
+    private void judge(String name, Map<Long, ReplicaReport> replicas, List<Long> presumedVoters, int intended) {
+        Quorum quorum = new Quorum(name, replicas, presumedVoters);
+        String exemption = quorum.exemption(id, intended);
         if (exemption == null) {
             Optional.ofNullable(quorum.restartRefusal(id)).ifPresent(restartRefusals::add);
         } else {

@@ -61,7 +61,7 @@ class StopSurveyTest {
                         hosts,
                         host -> replicas.containsKey(host.id())
                                 ? CompletableFuture.completedFuture(new HostStatusCall.Content(
-                                        host.id(), List.of(), List.of(replicas.get(host.id()))))
+                                        host.id(), List.of(), List.of(replicas.get(host.id())), List.of()))
                                 : CompletableFuture.failedFuture(new IOException("silent")))
                 .join();
     }
