@@ -71,7 +71,7 @@ public final class RaftHostBuilder {
      * @param value 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
      */
     public RaftHostBuilder zone(String value) {
-        settings.zone = GroupNames.require(settings.name("zone"), value);
+        settings.zone = GroupNames.require("zone", value);
         return this;
     }
 
@@ -80,7 +80,7 @@ public final class RaftHostBuilder {
      * zone. By default the leaders spread over all hosts.
      */
     public RaftHostBuilder leaderZone(String value) {
-        settings.leaderZone = GroupNames.require(settings.name("leaderZone"), value);
+        settings.leaderZone = GroupNames.require("leaderZone", value);
         return this;
     }
 

@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -134,5 +137,36 @@ class HostMonitoringTest {
 
     private static int post(StatusPage page, String path) {
         return page.answer("POST", path, header -> null).join().status();
+    }
+
+    @Test
+    @Tag("slow")
+    void aGroupOnAnotherHostIsNotMissed(@TempDir Path folder) throws Exception {
+        Function<String, RaftHostBuilder> builder = zone -> RaftHost.builder()
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(folder.resolve(zone))
+                .segmentBytes(4 << 20)
+                .requestTimeout(Duration.ofSeconds(30))
+                .zone(zone)
+                .shards("carts", CART.replicas(1), 2);
+        MemberObserver own = new MemberObserver();
+        try (RaftHost first = builder.apply("north").listener(own).start();
+                RaftHost second =
+                        builder.apply("south").join(first.raftAddress()).start();
+                RaftMetrics metrics = new RaftMetrics(first, own)) {
+            PlacementStatus status = second.placement().join();
+            while (!status.isSettled() || first.status().groups().size() != 1) {
+                status = second.placement().join();
+            }
+            metrics.bindTo(registry);
+
+            Scrape scrape = new Scrape(registry.scrape());
+            assertThat(scrape.value("coracle_groups", "type", "cart")).isEqualTo(1);
+            assertThat(scrape.value("coracle_groups_leaderless", "type", "cart"))
+                    .isZero();
+            assertThat(scrape.value("coracle_placement_obstacles")).isZero();
+            assertThat(new StatusPage(first, own).get(StatusPage.DATA).join().body())
+                    .contains("\"zone\":\"south\",\"replicas\":1,");
+        }
     }
 }

@@ -63,8 +63,15 @@ final class HostSettings {
 
     /** Sets the zones, and declares one group or a set of shards for each type, under the type's name. */
     static void declare(RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given) {
-        set(given.zone(), builder::zone);
-        set(given.leaderZone(), builder::leaderZone);
+        try {
+            set(given.zone(), builder::zone);
+            set(given.leaderZone(), builder::leaderZone);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    HostProperties.PREFIX + "."
+                            + String.valueOf(e.getMessage()).replaceFirst("^leaderZone", "leader-zone"),
+                    e);
+        }
         Map<String, Integer> shards = Objects.requireNonNullElse(given.shards(), Map.of());
         List<String> names = types.stream().map(GroupType::name).toList();
         shards.forEach((name, count) -> {

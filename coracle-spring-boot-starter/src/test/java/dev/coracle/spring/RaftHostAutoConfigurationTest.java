@@ -318,4 +318,20 @@ class RaftHostAutoConfigurationTest {
         shards.withPropertyValues("coracle.host.enabled=false")
                 .run(context -> assertThat(context).hasNotFailed());
     }
+
+    @Test
+    void aTypeWithReplicasRunsInTheHostsZone() {
+        ApplicationContextRunner placed = host.withBean(GroupType.class, () -> CARTS.replicas(3));
+        placed.withPropertyValues("coracle.host.zone=eu-1a", "coracle.host.leader-zone=eu-1a")
+                .run(context -> {
+                    RaftHost started = context.getBean(RaftHost.class);
+                    assertThat(started.client("carts", CARTS).propose(1L).join())
+                            .isEqualTo(1);
+                    assertThat(started.placement().join().hosts().get(0).zone()).isEqualTo("eu-1a");
+                });
+        placed.withPropertyValues("coracle.host.leader-zone=eu 1")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("coracle.host.leader-zone: \"eu 1\" must have"));
+    }
 }

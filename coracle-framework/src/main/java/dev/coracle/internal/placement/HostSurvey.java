@@ -13,15 +13,17 @@ import dev.coracle.internal.state.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Asks all hosts for their profiles. A round does not wait for a host that was silent in the one before. Confined to the root group's worker. */
+/** Asks all hosts for their profiles. A round does not wait for a host that has just been silent. Confined to the root group's worker. */
 final class HostSurvey {
     private final long ownId;
     private final Supplier<HostProfile> own;
@@ -29,10 +31,14 @@ final class HostSurvey {
     private final GroupContacts contacts;
     private final Caller caller;
     private final World.Worker worker;
+    private final Timing timing;
     private final Duration timeout;
 
-    /** The hosts whose last call has failed, each with whether another is under way. */
-    private final Map<Long, Boolean> silent = new HashMap<>();
+    /** When the last call has failed, for each host that has not answered since. */
+    private final Map<Long, Long> silentNanos = new HashMap<>();
+
+    /** The hosts with a call for which no round waits. */
+    private final Set<Long> probed = new HashSet<>();
 
     private final Map<Long, String> zones = new HashMap<>();
 
@@ -50,23 +56,23 @@ final class HostSurvey {
         this.contacts = contacts;
         this.caller = caller;
         this.worker = worker;
+        this.timing = timing;
         timeout = Duration.ofNanos(Math.min(2 * timing.electionNanos(), timing.requestNanos() / 2));
     }
 
     /** Calls {@code next} on the worker. */
     void ask(Consumer<Survey> next) {
         List<Long> members = List.copyOf(membership.get().table().members().keySet());
-        silent.keySet().retainAll(members);
+        silentNanos.keySet().retainAll(members);
         zones.keySet().retainAll(members);
         Map<Long, HostProfile> profiles = new TreeMap<>();
         List<CompletableFuture<?>> awaited = new ArrayList<>();
         for (long id : members) {
-            Boolean isAsked = silent.get(id);
-            if (isAsked == null) {
+            Long failedNanos = silentNanos.get(id);
+            if (failedNanos == null || timing.nanoTime() - failedNanos > 2 * timeout.toNanos()) {
                 awaited.add(ask(id, profiles));
-            } else if (!isAsked) {
-                silent.put(id, true);
-                var unused = ask(id, profiles);
+            } else if (probed.add(id)) {
+                var unused = ask(id, profiles).thenRun(() -> probed.remove(id));
             }
         }
         var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
@@ -87,10 +93,10 @@ final class HostSurvey {
                 .handleAsync(
                         (profile, error) -> {
                             if (error == null && profile.id() == id) {
-                                silent.remove(id);
+                                silentNanos.remove(id);
                                 profiles.put(id, profile);
                             } else {
-                                silent.put(id, false);
+                                silentNanos.put(id, timing.nanoTime());
                             }
                             return Done.DONE;
                         },

@@ -5,6 +5,7 @@ import dev.coracle.RaftException;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
@@ -30,12 +31,16 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Logs the planner's steps while this host leads the root group, and serves operators' requests about moves. A new leader needs nothing
  * of its predecessor but the catalogue. Confined to the root group's worker, except for the public methods.
  */
 public final class Mover {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     /** After so many election timeouts of trouble at its target, a move is undone. A restart should be quicker. */
     private static final int PATIENCE_TIMEOUTS = 20;
 
@@ -109,7 +114,20 @@ public final class Mover {
     }
 
     private void plan(Survey answers) {
-        Overview overview = overview(answers);
+        try {
+            begin(overview(answers));
+        } catch (RuntimeException e) {
+            // It would stop this host, and then each one that takes over.
+            List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
+            if (!failure.equals(warnings)) {
+                LOG.error("the planning of moves has failed", e);
+            }
+            warnings = failure;
+            endRound();
+        }
+    }
+
+    private void begin(Overview overview) {
         List<String> obstacles = overview.obstacles();
         warnings = obstacles.size() <= MAX_WARNINGS
                 ? obstacles
@@ -184,17 +202,13 @@ public final class Mover {
         survey(reply, (answers, doubts) -> {
             CatalogueState state = catalogue.get();
             GroupRow row = state.group(group);
-            try {
-                if (!doubts.isEmpty()) {
-                    reply.failed(Replies.refused(doubts.get(0)));
-                } else if (row == null) {
-                    reply.failed(Replies.refused(
-                            "there is no such group; the name of a shard ends with its number, as in carts/0"));
-                } else {
-                    propose(new Rearrange(List.of(planner(state, answers).move(row, from, to))), reply);
-                }
-            } catch (IllegalArgumentException impossible) {
-                reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
+            if (!doubts.isEmpty()) {
+                reply.failed(Replies.refused(doubts.get(0)));
+            } else if (row == null) {
+                reply.failed(Replies.refused(
+                        "there is no such group; the name of a shard ends with its number, as in carts/0"));
+            } else {
+                propose(new Rearrange(List.of(planner(state, answers).move(row, from, to))), reply);
             }
         });
     }
@@ -211,8 +225,13 @@ public final class Mover {
             reply.failed(root.notRunning());
             return;
         }
-        Consumer<List<String>> ask =
-                doubts -> worker.execute(() -> survey.ask(answers -> next.accept(answers, doubts)));
+        Consumer<List<String>> ask = doubts -> worker.execute(() -> survey.ask(answers -> {
+            try {
+                next.accept(answers, doubts);
+            } catch (RuntimeException impossible) {
+                reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
+            }
+        }));
         node.read(
                 timing.nanoTime() + timing.requestNanos() / 4,
                 Replies.of(
