@@ -36,7 +36,10 @@ final class ClusterJson {
                 + ",\"cluster\":" + quoted(cluster)
                 + ",\"readOnly\":" + readOnly
                 + ",\"verdict\":"
-                + verdict(host == null ? health.verdict() : GroupsJson.judge(health.verdict(), reports, host))
+                + verdict(
+                        host == null
+                                ? health.verdict()
+                                : GroupsJson.judge(GroupsJson.within(placement, health.verdict()), reports, host))
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterJson::transfer)

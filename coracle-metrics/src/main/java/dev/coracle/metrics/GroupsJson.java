@@ -45,14 +45,28 @@ final class GroupsJson {
 
     /** Null as JSON unless some group has a number of replicas. */
     static String placement(@Nullable PlacementStatus status) {
-        if (status == null
-                || (status.planned().isEmpty() && status.groups().stream().allMatch(group -> group.replicas() == 0))) {
+        if (status == null || !isUsed(status)) {
             return "null";
         }
         return "{\"paused\":" + status.paused()
                 + ",\"hosts\":" + array(status.hosts(), GroupsJson::host)
                 + ",\"moving\":" + array(status.moving(), GroupsJson::move)
                 + ",\"planned\":" + status.planned().size() + "}";
+    }
+
+    private static boolean isUsed(PlacementStatus status) {
+        return !status.planned().isEmpty() || status.groups().stream().anyMatch(group -> group.replicas() > 0);
+    }
+
+    /** Leaves out how many failures the hosts survive, if that says nothing about a group on only some of them. */
+    static ClusterHealth.Verdict within(@Nullable PlacementStatus status, ClusterHealth.Verdict hosts) {
+        return status == null || !isUsed(status)
+                ? hosts
+                : new ClusterHealth.Verdict(
+                        hosts.severity(),
+                        hosts.headline().replaceFirst(", survives .*", ""),
+                        hosts.detail(),
+                        hosts.problems());
     }
 
     private static String host(PlacementStatus.Host host) {

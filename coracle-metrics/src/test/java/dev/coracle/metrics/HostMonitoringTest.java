@@ -166,7 +166,8 @@ class HostMonitoringTest {
                     .isZero();
             assertThat(scrape.value("coracle_placement_obstacles")).isZero();
             assertThat(new StatusPage(first, own).get(StatusPage.DATA).join().body())
-                    .contains("\"zone\":\"south\",\"replicas\":1,");
+                    .contains("\"zone\":\"south\",\"replicas\":1,")
+                    .doesNotContain("survives");
         }
     }
 }

@@ -34,6 +34,9 @@ final class Nemesis {
     /** Short: those asked may be paused. */
     private final Web web = new Web(Duration.ofMillis(300));
 
+    /** For when no fault lasts. A host asks all others before it answers. */
+    private final Web patientWeb = new Web(Duration.ofSeconds(3));
+
     private final long beginNanos = System.nanoTime();
     private final List<Active> active = new ArrayList<>();
     private final Map<Fault, Integer> done = new EnumMap<>(Fault.class);
@@ -186,7 +189,8 @@ final class Nemesis {
     private boolean allAreWhole() throws InterruptedException {
         return active.isEmpty()
                 && Waiting.all(
-                        members, member -> web.get(member.process(), "/digest").isOk());
+                        members,
+                        member -> patientWeb.get(member.process(), "/digest").isOk());
     }
 
     private int leaderOr(int otherwise) throws InterruptedException {

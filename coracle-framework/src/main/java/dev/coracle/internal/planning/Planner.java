@@ -8,8 +8,10 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -293,12 +295,43 @@ public final class Planner {
         if (survey.agreedLeaderZone(state.hosts()).isEmpty()) {
             return;
         }
-        for (GroupRow row : movable.values().stream().flatMap(List::stream).toList()) {
+        List<GroupRow> rows = movable.values().stream().flatMap(List::stream).toList();
+        for (GroupRow row : rows) {
             long current = Loads.leaderOf(row);
             long best = loads.bestLeader(row.hosts(false));
             if (loads.isOutsideLeaderZone(current) != loads.isOutsideLeaderZone(best)
                     || loads.leaders(current) - loads.leaders(best) >= 2) {
                 add(row, row.hosts(false), replicasOf(row), 0, best);
+            }
+        }
+        for (long host : state.hosts()) {
+            if (steps.isEmpty()) {
+                passLeadershipAlong(host, rows);
+            }
+        }
+    }
+
+    /** Searches for a chain of handovers from a host to one that leads two fewer, for hosts that have no group in common. */
+    private void passLeadershipAlong(long first, List<GroupRow> rows) {
+        Map<Long, GroupRow> reachedBy = new HashMap<>();
+        Deque<Long> open = new ArrayDeque<>(List.of(first));
+        for (Long host = open.poll(); host != null; host = open.poll()) {
+            if (loads.leaders(first) - loads.leaders(host) >= 2) {
+                long next = host;
+                for (GroupRow row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
+                    add(row, row.hosts(false), replicasOf(row), 0, next);
+                    next = Loads.leaderOf(row);
+                }
+                return;
+            }
+            for (GroupRow row : rows) {
+                for (long other : Loads.leaderOf(row) == host ? row.hosts(false) : List.<Long>of()) {
+                    if (other != first
+                            && loads.isOutsideLeaderZone(other) == loads.isOutsideLeaderZone(first)
+                            && reachedBy.putIfAbsent(other, row) == null) {
+                        open.add(other);
+                    }
+                }
             }
         }
     }

@@ -139,7 +139,7 @@ class PlannerTest {
         addHosts("", "", "");
         assertThat(settle()).isEqualTo(144);
         assertThat(shares()).containsOnly(48);
-        assertThat(leaders()).allMatch(count -> count >= 15 && count <= 17);
+        assertThat(leaders()).containsOnly(16L);
     }
 
     @Test
@@ -160,6 +160,17 @@ class PlannerTest {
         settle();
         assertThat(shares()).containsExactly(4, 4, 4, 12, 12);
         assertThat(leaders()).containsExactly(0L, 0L, 0L, 12L, 0L);
+    }
+
+    @Test
+    void leadersSpreadToAHostThatSharesNoGroupWithTheBusiest() {
+        addHosts("a");
+        declare("carts", 4, 3);
+        addHosts("b", "c");
+        settle();
+        addHosts("a");
+        settle();
+        assertThat(leaders()).containsOnly(1L);
     }
 
     @Test
