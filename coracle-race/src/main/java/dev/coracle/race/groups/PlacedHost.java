@@ -30,6 +30,9 @@ final class PlacedHost implements StorageObserver {
     /** How many commands a shard keeps. */
     static final int KEPT_COMMANDS = 500;
 
+    /** What it keeps for each. The states must outweigh the entries that the shared log holds at times. */
+    private static final int KEPT_BYTES = 1 << 10;
+
     private static final LongAdder STARTED_REPLICAS = new LongAdder();
 
     static final GroupType<byte[], Long, Recent> TYPE = GroupType.<byte[], Long, Recent>of(
@@ -54,7 +57,7 @@ final class PlacedHost implements StorageObserver {
         @Override
         public Long apply(byte[] command) {
             countStart();
-            commands.add(command);
+            commands.add(Arrays.copyOf(command, KEPT_BYTES));
             if (commands.size() > KEPT_COMMANDS) {
                 commands.remove();
             }
@@ -81,9 +84,7 @@ final class PlacedHost implements StorageObserver {
         public void restore(InputStream in) throws IOException {
             countStart();
             commands.clear();
-            for (byte[] next = in.readNBytes(BlockingCounter.COMMAND_BYTES);
-                    next.length > 0;
-                    next = in.readNBytes(BlockingCounter.COMMAND_BYTES)) {
+            for (byte[] next = in.readNBytes(KEPT_BYTES); next.length > 0; next = in.readNBytes(KEPT_BYTES)) {
                 commands.add(next);
             }
         }
