@@ -152,7 +152,7 @@ public final class Planner {
                 undo(row);
             } else {
                 // A move waits for all replicas that stay, so it must not count on a host that has gone meanwhile.
-                add(row, keepers(row), replicasOf(row), row.target());
+                add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
             }
         }
         movable.forEach(this::spreadOverZones);
@@ -171,6 +171,15 @@ public final class Planner {
 
     private List<Long> keepers(GroupRow row) {
         return row.hosts(false).stream().filter(host -> mayKeep(host, row)).toList();
+    }
+
+    /** Lets hosts that no longer vote keep their replicas while nothing replaces them. A lost host can then leave in their stead. */
+    private List<Long> filledUp(List<Long> hosts, GroupRow row, int replicas) {
+        Stream<Long> running = row.replicas().stream()
+                .map(ReplicaRow::host)
+                .filter(host -> !state.hosts().contains(host) && survey.runs(host, row));
+        return Stream.concat(hosts.stream(), running.limit(Math.max(0, replicas - hosts.size())))
+                .toList();
     }
 
     private void undo(GroupRow row) {
@@ -195,7 +204,11 @@ public final class Planner {
                         + " replicas on hosts that can keep them: "
                         + (hasLeader ? refusals(type, hosts) : "it has no leader, which a move needs"));
             }
-            add(row, target.map(host -> with(hosts, host)).orElse(hosts), replicas, target.orElse(0L));
+            add(
+                    row,
+                    filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas),
+                    replicas,
+                    target.orElse(0L));
         } else if (hosts.size() > replicas) {
             add(row, withoutSurplus(row, hosts, replicas), replicas, 0);
         } else if (!add(row, hosts, replicas, 0) && hasLeader && row.hosts(true).isEmpty() && allRun(hosts, row)) {

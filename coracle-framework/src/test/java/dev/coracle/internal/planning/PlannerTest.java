@@ -13,6 +13,7 @@ import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.status.PlacementCall;
 import dev.coracle.raft.ConfState;
@@ -206,6 +207,24 @@ class PlannerTest {
     }
 
     @Test
+    void aLostHostLeavesWhileADrainedOneWaitsForASuccessor() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        addHosts("");
+        zones.remove(1L);
+        learners.add(2L);
+        follow();
+        settle();
+        assertThat(catalogue.state().group("orders").replicas())
+                .extracting(ReplicaRow::host)
+                .containsExactly(2L, 3L, 4L);
+
+        addHosts("");
+        settle();
+        assertThat(shares()).containsExactly(0, 1, 1, 1);
+    }
+
+    @Test
     void aFailedMoveIsUndone() {
         addHosts("", "", "");
         declare("orders", 0, 3);
@@ -255,8 +274,8 @@ class PlannerTest {
             List<Long> voters = catalogue.state().hosts();
             assertThat(rows())
                     .as(seed)
-                    .allMatch(row -> row.staying().size()
-                            == Math.min(voters.size(), row.assignment().replicas()));
+                    .allMatch(row -> row.staying().size() == row.assignment().replicas()
+                            || row.hosts(false).containsAll(voters));
             List<GroupRow> many =
                     rows().stream().filter(row -> row.name().startsWith("many")).toList();
             assertThat(many)
