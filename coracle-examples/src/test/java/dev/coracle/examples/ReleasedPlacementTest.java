@@ -7,10 +7,13 @@ import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.StoppedHost;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Ports;
 import dev.coracle.server.testing.Released;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -138,5 +141,44 @@ class ReleasedPlacementTest {
 
         hosts.get(3).close();
         assertThat(startOld(release).waitFor()).as("the way back is closed").isNotZero();
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.examples.EffectsInProcessesTest#release")
+    void aBackupThroughANewHostHasTheGroupsThatOnlyOldOnesRun(Path release) throws Exception {
+        addresses = Ports.addresses(2);
+        startOld(release);
+        try (HostClient client = HostClient.builder()
+                .addresses(addresses.get(0))
+                .requestTimeout(PATIENCE)
+                .open()) {
+            client.shards("sums", Old.SUM)
+                    .all()
+                    .forEach(shard -> shard.propose(7L).join());
+        }
+        hosts.add(RaftHost.builder()
+                .dataDirectory(folder.resolve("host1"))
+                .raftAddress(addresses.get(1))
+                .segmentBytes(1 << 20)
+                .tickInterval(Duration.ofMillis(40))
+                .join(addresses.get(0))
+                .start());
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        try (HostClient client = HostClient.builder()
+                .addresses(addresses.get(1))
+                .requestTimeout(PATIENCE)
+                .open()) {
+            client.backup(backup);
+        }
+        hosts.remove(0).close();
+
+        Path directory = folder.resolve("restored");
+        StoppedHost.restore(directory, StoppedHost.Source.host(new ByteArrayInputStream(backup.toByteArray())));
+        try (RaftHost restored =
+                Old.builder(directory.toString(), addresses.get(1), Old.SUM).start()) {
+            assertThat(restored.shards("sums", Old.SUM).all())
+                    .hasSize(4)
+                    .allMatch(shard -> shard.propose(1L).join() == 8);
+        }
     }
 }

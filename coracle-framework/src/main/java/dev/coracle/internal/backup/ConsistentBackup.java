@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a backup of groups that send each other messages, while they go on. It has no message that was received but not sent, and
@@ -43,18 +44,29 @@ public final class ConsistentBackup {
         CompletableFuture<byte[]> call(CutRequest request);
     }
 
+    /** Hosts of a release without effects. To a {@link CutRequest}, they answer as if they ran no group. */
+    public interface OlderHosts extends HostBackup.GroupWriter {
+        /** Whether a request has reached one. */
+        boolean exist();
+    }
+
     private record Part(Host host, boolean begun, long mark, BackupHead head) {}
 
     private final CatalogueState catalogue;
     private final List<Host> hosts;
+    private final @Nullable OlderHosts older;
     private final long number;
     private final Map<String, Part> parts = new LinkedHashMap<>();
     private final Set<Host> used = new LinkedHashSet<>();
 
-    /** @param number tells this backup from others on the same hosts */
-    public ConsistentBackup(CatalogueState catalogue, List<Host> hosts, long number) {
+    /**
+     * @param older writes the groups that no newer host runs. Their effects cannot have begun, so they need no mark
+     * @param number tells this backup from others on the same hosts
+     */
+    public ConsistentBackup(CatalogueState catalogue, List<Host> hosts, @Nullable OlderHosts older, long number) {
         this.catalogue = catalogue;
         this.hosts = hosts;
+        this.older = older;
         this.number = number;
     }
 
@@ -120,7 +132,7 @@ public final class ConsistentBackup {
                 }
             }
         }
-        if (!missing.isEmpty()) {
+        if (!missing.isEmpty() && (older == null || !older.exist())) {
             throw new IOException(
                     "no host that was asked runs the group \"" + missing.get(0) + "\". " + HostBackup.LEAVE_OUT);
         }
@@ -152,7 +164,11 @@ public final class ConsistentBackup {
     }
 
     private void writeGroup(String group, OutputStream out) throws IOException, StorageException {
-        Part part = Objects.requireNonNull(parts.get(group));
+        Part part = parts.get(group);
+        if (part == null) {
+            Objects.requireNonNull(older).write(group, out);
+            return;
+        }
         String kind = Objects.requireNonNull(catalogue.group(group)).traits().kind();
         InputStream data = new FetchedData(
                 part.head.dataBytes(),

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  */
 public record CutRequest(Step step, long backup, String group, long mark) {
     /** Their names travel. */
-    enum Step {
+    public enum Step {
         /** Opens a new snapshot. The reply is empty if the replica does not run; otherwise: has begun, mark, {@link BackupHead}. */
         OPEN,
         /** The reply is the index of the last entry before the mark. With the mark 0, it confirms that effects have not begun. */

@@ -3,6 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.Member;
 import dev.coracle.internal.backup.CatalogueReply;
 import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.CutRequest;
 import dev.coracle.internal.backup.FetchedData;
 import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.catalogue.CatalogueState;
@@ -18,7 +19,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Fetches one backup of hosted groups. Blocks the calling thread. */
 public final class HostBackups {
@@ -32,6 +35,9 @@ public final class HostBackups {
     private final boolean hasEffects;
 
     private final long number;
+
+    /** The addresses of the hosts that have not known a {@link CutRequest}. */
+    private final Set<String> older = ConcurrentHashMap.newKeySet();
 
     /**
      * Asks for the hosts and their groups.
@@ -78,7 +84,7 @@ public final class HostBackups {
         try {
             HostBackup head = HostBackup.of(catalogue, groups);
             if (hasEffects && head.groups().size() > 1) {
-                new ConsistentBackup(catalogue, answeringHosts(), number).write(head, out);
+                new ConsistentBackup(catalogue, answeringHosts(), new Older(), number).write(head, out);
             } else {
                 head.write(this::writeGroup, out);
             }
@@ -103,7 +109,35 @@ public final class HostBackups {
     private ConsistentBackup.Host hostAt(MembersReply host) {
         return request -> calls.run(
                 OperatorCalls.SNAPSHOT_TIMEOUT,
-                () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode()));
+                () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode())
+                        .exceptionallyCompose(error -> {
+                            if (!Calls.isUnknownKind(CallKind.GROUP_CUT, Calls.text(error))) {
+                                return CompletableFuture.failedFuture(error);
+                            }
+                            older.add(host.address());
+                            return CompletableFuture.completedFuture(new byte[0]);
+                        }));
+    }
+
+    private final class Older implements ConsistentBackup.OlderHosts {
+        @Override
+        public boolean exist() {
+            return !older.isEmpty();
+        }
+
+        /** Asks the source again afterwards, since effects could begin if it were upgraded meanwhile. */
+        @Override
+        public void write(String group, OutputStream out) throws IOException {
+            writeGroup(group, out);
+            String source = hosts.get(0);
+            older.remove(source);
+            FetchedData.await(hostAt(FetchedData.await(calls.ask(source)))
+                    .call(new CutRequest(CutRequest.Step.RENEW, number, "", 0)));
+            if (!older.contains(source)) {
+                throw new IOException(
+                        "the group \"" + group + "\" has started on a newer host during the backup: take it again");
+            }
+        }
     }
 
     /** Only a host that does not answer, or does not run the group, is passed over: a snapshot may be what stops a replica. */

@@ -172,7 +172,7 @@ public final class RunningHost {
             cuts.handle(request, root.requests().newRequest(promise, 0));
             return promise;
         };
-        new ConsistentBackup(catalogue, List.of(own), cuts.newNumber()).write(head, out);
+        new ConsistentBackup(catalogue, List.of(own), null, cuts.newNumber()).write(head, out);
     }
 
     /** Starts a replica again, and replies once it has restored its snapshot. */
