@@ -8,10 +8,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -91,6 +96,46 @@ class PlacementTest {
         hosts.get(1).leave().join();
         awaitShares(4, 4, 4);
         assertThat(addToAll(client.shards("sums", SUM), 1)).containsOnly(4L);
+    }
+
+    @Test
+    @Tag("slow")
+    void replicasMoveWhileCallbacksAreBlockedAndLeaveNoStateBehind() throws Exception {
+        AtomicBoolean blocked = new AtomicBoolean();
+        Queue<Runnable> held = new ConcurrentLinkedQueue<>();
+        Queue<WeakReference<Object>> states = new ConcurrentLinkedQueue<>();
+        GroupType<Long, Long, Hosts.Sum> type = GroupType.of(
+                "sum",
+                group -> {
+                    Hosts.Sum state = new Hosts.Sum();
+                    states.add(new WeakReference<>(state));
+                    return state;
+                },
+                Codec.int64(),
+                Codec.int64());
+        UnaryOperator<RaftHostBuilder> settings =
+                host -> host.shards("sums", type.replicas(3), SHARDS).callbackExecutor(callback -> {
+                    if (blocked.get()) {
+                        held.add(callback);
+                    } else {
+                        callback.run();
+                    }
+                });
+        hosts.startThree(settings);
+        addToAll(client.shards("sums", SUM), 1);
+        blocked.set(true);
+        try {
+            join(4);
+            awaitShares(3, 3, 3, 3);
+            client.drain(1).join();
+        } finally {
+            blocked.set(false);
+            held.forEach(Runnable::run);
+        }
+        until("only the states of hosts 2 and 3 are left", () -> {
+            System.gc();
+            return states.stream().filter(state -> state.get() != null).count() == 2 * SHARDS;
+        });
     }
 
     @Test

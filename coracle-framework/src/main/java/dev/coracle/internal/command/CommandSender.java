@@ -80,6 +80,19 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return send(command, timeout, (data, needed) -> new ProposeWithIndexTask<>(data, needed, options.results));
     }
 
+    /** Replicates a command of Coracle's own. The reply does not wait for the application's callback executor, and must not block. */
+    public void proposeOwn(C command, Reply<R> reply) {
+        Version needed = options.needs.apply(command);
+        byte[] data = options.format.wrap(options.commands.encode(command));
+        long deadlineNanos = requests.deadline(timeout());
+        gate.pass(
+                needed,
+                deadlineNanos,
+                reply,
+                new Attempt<>(requests.route(), new ProposeTask<>(data, needed, options.results), deadlineNanos, reply)
+                        ::begin);
+    }
+
     /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
             C command, Duration timeout, BiFunction<byte[], Version, LeaderTask<T>> task) {

@@ -1,7 +1,6 @@
 package dev.coracle.internal.placement;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.RaftException;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
@@ -18,9 +17,7 @@ import dev.coracle.internal.planning.Overview;
 import dev.coracle.internal.planning.Plan;
 import dev.coracle.internal.planning.Planner;
 import dev.coracle.internal.planning.Survey;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
-import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
@@ -140,12 +137,11 @@ public final class Mover {
             endRound();
         } else {
             // The next round plans again whatever the outcome.
-            var unused = commands.propose(new Rearrange(steps), commands.timeout())
-                    .whenComplete((result, error) -> worker.execute(this::endRound));
+            commands.proposeOwn(new Rearrange(steps), Replies.of(result -> endRound(), failure -> endRound()));
         }
     }
 
-    /** The pause lets the changes of several groups share a round. */
+    /** The pause lets the changes of several groups share a round. Thread-safe. */
     private void endRound() {
         worker.schedule(
                 () -> {
@@ -243,16 +239,16 @@ public final class Mover {
     }
 
     private void propose(CatalogueCommand command, Reply<Done> reply) {
-        var unused = commands.propose(command, commands.timeout()).whenComplete((result, error) -> {
-            if (error != null) {
-                boolean unknown = RaftException.of(error).certainty() == RaftException.Certainty.UNKNOWN;
-                reply.failed(Replies.failure(
-                        unknown ? Failure.Kind.UNKNOWN : Failure.Kind.REFUSED_CONFIG, Calls.text(error)));
-            } else if (result.equals(Catalogue.ACCEPTED)) {
-                reply.done(Done.DONE);
-            } else {
-                reply.failed(Replies.refused(result));
-            }
-        });
+        commands.proposeOwn(
+                command,
+                Replies.of(
+                        result -> {
+                            if (result.equals(Catalogue.ACCEPTED)) {
+                                reply.done(Done.DONE);
+                            } else {
+                                reply.failed(Replies.refused(result));
+                            }
+                        },
+                        reply::failed));
     }
 }
