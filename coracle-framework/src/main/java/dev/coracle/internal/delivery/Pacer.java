@@ -32,6 +32,10 @@ public final class Pacer {
             Failure.Kind.OVERLOADED,
             "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
 
+    /** Created in advance, since it is needed when the heap is full. */
+    private static final Failure STEP_FAILED =
+            Replies.failure(Failure.Kind.UNKNOWN, "proposing has failed with an error; see the leader's log");
+
     private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
 
     private final Limits limits;
@@ -105,12 +109,20 @@ public final class Pacer {
             try {
                 next.step.accept(turn);
             } catch (RuntimeException | Error e) {
-                // It may be another caller's step, and those behind it must go on.
-                log.error("proposing an entry has failed", e);
-                turn.failed(Replies.failure(Failure.Kind.UNKNOWN, "proposing has failed with " + e));
+                failStep(turn, e);
             }
         }
         settleDoubts();
+    }
+
+    /** Never throws: it may be another caller's step, and those behind it must go on. */
+    private void failStep(Reply<?> turn, Throwable cause) {
+        try {
+            turn.failed(STEP_FAILED);
+            log.error("proposing an entry has failed", cause);
+        } catch (RuntimeException | Error again) {
+            // The heap is still full.
+        }
     }
 
     private synchronized @Nullable Waiting takeNext() {
@@ -133,7 +145,15 @@ public final class Pacer {
             barrierIsOpen = true;
             covered = inDoubt;
         }
-        proposals.barrier(Replies.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
+        try {
+            proposals.barrier(Replies.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
+        } catch (RuntimeException | Error e) {
+            // The next request tries again.
+            synchronized (this) {
+                barrierIsOpen = false;
+            }
+            throw e;
+        }
     }
 
     /**
