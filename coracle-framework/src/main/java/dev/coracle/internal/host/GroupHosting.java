@@ -155,7 +155,8 @@ final class GroupHosting implements Hosting {
                 new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
         OwnProfile profile = new OwnProfile(
                 root.node().id(),
-                settings,
+                settings.zone,
+                settings.leaderZone,
                 declared.replicas(),
                 () -> parts().replicas().own(),
                 files,

@@ -4,7 +4,6 @@ import dev.coracle.Heap;
 import dev.coracle.World;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.planning.HostProfile;
-import dev.coracle.internal.settings.Settings;
 import dev.coracle.wal.WalOptions;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +18,8 @@ import java.util.function.Supplier;
  */
 public record OwnProfile(
         long id,
-        Settings<?, ?, ?> settings,
+        String zone,
+        String leaderZone,
         Map<String, Integer> types,
         Supplier<List<ReplicaSlot>> slots,
         HostFiles files,
@@ -40,7 +40,7 @@ public record OwnProfile(
                 stopped.add(row.id());
             }
         }
-        return new HostProfile(id, settings.zone, settings.leaderZone, types, shortage(), leading, stopped);
+        return new HostProfile(id, zone, leaderZone, types, shortage(), leading, stopped);
     }
 
     private String shortage() {
