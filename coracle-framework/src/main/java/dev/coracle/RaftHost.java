@@ -257,7 +257,7 @@ public final class RaftHost implements AutoCloseable {
      * on its {@link #replica}.
      *
      * @param out stays open
-     * @throws IOException what the stream throws
+     * @throws IOException what the stream throws, or if a group cannot be fetched. With a number of {@link GroupType#replicas}, they come from any host
      * @throws StorageException if a snapshot cannot be read
      * @throws RaftException if the hosts or a group have no leader, or the replica of a group on every host does not run here
      */
