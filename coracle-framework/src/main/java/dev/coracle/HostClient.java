@@ -9,6 +9,7 @@ import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.GroupAdministration;
 import dev.coracle.internal.client.GroupClients;
 import dev.coracle.internal.client.HostBackups;
+import dev.coracle.internal.client.LiveRestore;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.client.PlacementClient;
 import dev.coracle.internal.membership.RemoveLostTask;
@@ -155,6 +156,7 @@ public final class HostClient implements AutoCloseable {
     private final GroupAdministration administration;
     private final PlacementClient placement;
     private final Supplier<Long> nonces;
+    private final World world;
     private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
 
     private HostClient(Builder builder, World world) {
@@ -173,6 +175,7 @@ public final class HostClient implements AutoCloseable {
         administration = new GroupAdministration(calls, groups, caller);
         placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;
+        this.world = world;
     }
 
     /** Begins to configure a client. */
@@ -183,7 +186,8 @@ public final class HostClient implements AutoCloseable {
     /**
      * A client of one group, which may be a shard. It ends with this client; closing it has no effect. No host is asked before its
      * first request, which fails as {@code REFUSED} if there is no such group of this type and kind. Its {@link
-     * RaftClient#members} are the hosts of its replicas.
+     * RaftClient#members} are the hosts of its replicas. Once it has found its group, it never reaches
+     * a successor of the same name. Call this again after it has failed for that reason.
      *
      * @throws IllegalArgumentException if no group can have this name
      */
@@ -216,6 +220,59 @@ public final class HostClient implements AutoCloseable {
             GroupClients.Group group, GroupType<C, R, ?> type) {
         return new RaftClient<>(
                 type.settings(), group.requests(), group.gate(), nonces, calls::checkAdministrator, group::members);
+    }
+
+    /** Creates a group, as {@link RaftHost#create} does. Fails with an {@link IOException} that has the reason, and can be repeated. */
+    public CompletableFuture<@Nullable Void> create(String name, GroupType<?, ?, ?> type) {
+        return create(name, type.name());
+    }
+
+    /** The same with the {@linkplain GroupType#name name} of a type. */
+    public CompletableFuture<@Nullable Void> create(String name, String type) {
+        return placement
+                .create(GroupNames.require("name", name), GroupNames.require("type", type))
+                .whenComplete((done, error) -> forget(name));
+    }
+
+    /** Deletes a group, as {@link RaftHost#delete} does. Fails with an {@link IOException} that has the reason, and can be repeated. */
+    public CompletableFuture<Boolean> delete(String name) {
+        return placement.delete(name).whenComplete((found, error) -> forget(name));
+    }
+
+    private void forget(String name) {
+        groups.forget(name);
+        knownShards.remove(name);
+    }
+
+    /** Has a host's stopped replica replaced by a fresh copy, as {@link RaftHost#repair} does. Fails with an {@link IOException} that has the reason. */
+    public CompletableFuture<@Nullable Void> repair(String group, long hostId) {
+        return administration.repair(group, hostId);
+    }
+
+    /** What {@link #recover} would do now, or why it would refuse. Changes nothing. */
+    public CompletableFuture<GroupRecovery> planRecovery(String group) {
+        return placement.recover(group, true);
+    }
+
+    /**
+     * Makes a group that has lost its majority anew from its best surviving replica, while all other groups serve. <b>Acknowledged
+     * commands may be lost.</b> Its clients go on, and its events wait for {@link EffectsControl#releasePublishers}. Fails with an
+     * {@link IOException} unless so many replicas are damaged, or on {@linkplain #removeLost removed} hosts, that the others cannot be a majority.
+     */
+    public CompletableFuture<GroupRecovery> recover(String group) {
+        return placement.recover(group, false);
+    }
+
+    /**
+     * Restores groups into this cluster: all of them, or none. Returns their names when they run. Each begins with one replica, and
+     * then gets its others. Sessions and terms go on as after {@link StoppedHost#restore}.
+     *
+     * @throws IOException what the stream throws, or why the backup or the hosts do not allow it
+     */
+    public List<String> restore(GroupRestore restore) throws IOException {
+        List<String> names = restore.run(new LiveRestore(calls, world));
+        names.stream().map(GroupNames::setOf).distinct().forEach(this::forget);
+        return names;
     }
 
     /** The hosts, with their roles in the cluster of hosts. Fails with an {@link IOException} if none answers. */
@@ -345,14 +402,14 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Removes a host from all groups and then from the cluster, as {@link RaftHost#remove}. May take nine times the {@link
-     * Builder#requestTimeout}, which allows for 256 groups.
+     * Builder#requestTimeout}, which allows for 256 replicas.
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
         return rootRequests.sendVoid(new RemoveTask(hostId), removalTimeout());
     }
 
     private Duration removalTimeout() {
-        return RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_GROUPS);
+        return RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_REPLICAS);
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.host.Declarations;
 import dev.coracle.internal.host.RunningHost;
 import dev.coracle.internal.hosted.LocalClient;
@@ -12,6 +13,7 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.placement.RootRules;
 import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -22,9 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +55,7 @@ public final class RaftHost implements AutoCloseable {
     private final Declarations declarations;
     private final World world;
 
-    // Each is created at its first use, and found by its name.
-    private final Map<String, RaftClient<?, ?>> clients = new ConcurrentHashMap<>();
+    /** Each is created at its first use, and found by its name. */
     private final Map<String, Shards<?, ?>> shards = new ConcurrentHashMap<>();
 
     RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations, World world) {
@@ -67,15 +71,14 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * A client of one group, which may be a shard. It uses this host's replica while that runs, and other hosts otherwise. It
-     * ends with the host; closing it has no effect.
+     * A client of one group, which may be a shard. It uses this host's replica while that runs, and other hosts otherwise. It ends with the host; closing it has no effect. When the group is deleted, it fails for good.
      *
      * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
      */
     @SuppressWarnings("unchecked") // The name of the type stands for its classes.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
-        return (RaftClient<C, R>) clients.computeIfAbsent(name, absent -> {
+        return (RaftClient<C, R>) slot.client(() -> {
             LocalClient client = host.replicas().newClient(slot, type.settings());
             return new RaftClient<>(
                     type.settings(),
@@ -159,6 +162,40 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Creates a group, and completes when it takes commands and this host knows it. Does nothing more if the group exists with this
+     * type, so it can be repeated after any failure. Fails with a {@link RaftException} that has the reason, for example if too few
+     * hosts have {@linkplain RaftHostBuilder#type registered} the type or have room.
+     *
+     * @param name as for {@link RaftHostBuilder#group}
+     * @throws IllegalArgumentException if no group can have this name
+     */
+    public CompletableFuture<@Nullable Void> create(String name, GroupType<?, ?, ?> type) {
+        GroupNames.require("name", name);
+        long deadlineNanos = requests().deadline(requests().timeout());
+        return requests()
+                .withoutResult(reply -> host.admin().creator().create(name, type.name(), deadlineNanos, reply));
+    }
+
+    /**
+     * Deletes a group or a set of shards <b>with all its data</b>, and tells whether there was one. Completes when the group takes no
+     * more commands, or when only hosts that are silent still run it; its name is then not free until they are back or removed.
+     * Fails with a {@link RaftException} while a host declares it.
+     */
+    public CompletableFuture<Boolean> delete(String name) {
+        return host.request((deadlineNanos, reply) -> host.admin().deleter().delete(name, deadlineNanos, reply));
+    }
+
+    /**
+     * Replaces this host's stopped replica of a group by a fresh copy with a new member id. Completes when the group has given up the
+     * old one. With a number of {@link GroupType#replicas}, the copy may go to a host that has fewer. Fails with a
+     * {@link RaftException} unless the other replicas are a majority, since this one might hold the last copy of a command.
+     */
+    public CompletableFuture<@Nullable Void> repair(String name) {
+        long deadlineNanos = requests().deadline(requests().timeout());
+        return requests().withoutResult(reply -> host.admin().repair().repair(name, deadlineNanos, reply));
+    }
+
+    /**
      * Starts a stopped replica again, with a new state machine; done when it has restored its snapshot. Nothing is done if it
      * runs. Fails with a {@link RaftException} that has the reason if the replica cannot start.
      *
@@ -219,6 +256,26 @@ public final class RaftHost implements AutoCloseable {
     public Map<String, String> groups() {
         return host.replicas().slots().stream()
                 .collect(Collectors.toUnmodifiableMap(ReplicaSlot::name, ReplicaSlot::type));
+    }
+
+    /** The names of the types that this host declares or has registered. */
+    public Set<String> types() {
+        return Stream.concat(
+                        declarations.all().stream().map(Declarations.Declared::type), declarations.types().stream())
+                .map(TypeSettings::name)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** The replicas that run on this host, by the names of their groups, for monitoring and administration. Does not wait. */
+    public Map<String, Raft<?, ?, ?>> replicas() {
+        Map<String, Raft<?, ?, ?>> running = new TreeMap<>();
+        for (ReplicaSlot slot : host.replicas().own()) {
+            GroupEngine<?, ?, ?> engine = slot.running();
+            if (engine != null) {
+                running.put(slot.name(), new Raft<>(engine, true));
+            }
+        }
+        return running;
     }
 
     /**
@@ -360,7 +417,7 @@ public final class RaftHost implements AutoCloseable {
 
     private Duration removalTimeout() {
         return RootRules.removalTimeout(
-                requests().timeout(), host.replicas().slots().size());
+                requests().timeout(), Math.min(host.replicas().slots().size(), CatalogueState.MAX_REPLICAS));
     }
 
     /** Completes when the host and all its replicas are down, as {@link Raft#stopped}. */
@@ -382,7 +439,8 @@ public final class RaftHost implements AutoCloseable {
         ReplicaSlot slot = host.replicas().slot(name);
         if (slot == null) {
             throw new IllegalArgumentException(
-                    "group: \"" + name + "\" is not known; this host declares " + declarations);
+                    "group: \"" + name + "\" is not known; this host declares " + declarations
+                            + (declarations.types().isEmpty() ? "" : ". Call create first, also if another host has"));
         }
         return slot;
     }

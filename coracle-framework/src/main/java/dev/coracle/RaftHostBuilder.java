@@ -65,6 +65,15 @@ public final class RaftHostBuilder {
     }
 
     /**
+     * Registers a type for groups that are {@linkplain RaftHost#create created} at run time. The start asks it for one state machine
+     * and its listeners, with the type's name as that of the group, and does not use them.
+     */
+    public RaftHostBuilder type(GroupType<?, ?, ?> type) {
+        declarations = declarations.withType(type.settings());
+        return this;
+    }
+
+    /**
      * The failure domain of this host, such as an availability zone or a rack. Groups with a number of {@link GroupType#replicas}
      * are spread so that they survive the loss of one zone, if there are enough zones. By default a host is a zone by itself.
      *

@@ -8,6 +8,7 @@ import dev.coracle.internal.backup.HostRestore;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
@@ -31,7 +32,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The data directory of a {@link RaftHost} that does not run: backups of its groups, which need no majority and nothing of the
@@ -206,8 +212,7 @@ public final class StoppedHost implements AutoCloseable {
         for (String group : stored.catalogue().groups().keySet()) {
             if (stored.row(group).replicaOn(id()) == null) {
                 throw new StorageException(
-                        stored.noSuchGroup(group)
-                                + ". Take it from another survivor: StoppedHost.backup(groups, out) writes the groups that a host has, and a restore combines such backups");
+                        stored.noSuchGroup(group) + ". Back up the directories of several hosts together");
             }
         }
         backup(groups(), out);
@@ -224,6 +229,75 @@ public final class StoppedHost implements AutoCloseable {
             logOf(group);
         }
         HostBackup.of(stored.catalogue(), groups).write(this::backupGroup, out);
+    }
+
+    /**
+     * Writes all groups from the directories of several hosts of one cluster, for {@link Source#host}. Each group comes from the sound
+     * replica with the most recent log, and the list of groups from the host that knows the most recent one.
+     *
+     * @param wanted chooses the groups by their names
+     * @param out stays open
+     * @throws IllegalArgumentException if there is no host, or they are of different clusters
+     * @throws StorageException if none of them has a sound replica of some group. Nothing is written then
+     */
+    public static void backup(List<StoppedHost> hosts, Predicate<String> wanted, OutputStream out)
+            throws IOException, StorageException {
+        if (hosts.stream()
+                        .map(host -> host.stored.file().clusterId())
+                        .distinct()
+                        .count()
+                != 1) {
+            throw new IllegalArgumentException(
+                    "hosts: there must be at least one, and all must be of the same cluster");
+        }
+        CatalogueState catalogue = hosts.stream()
+                .max(Comparator.comparingLong(
+                        host -> host.stored.root().hardState().commit()))
+                .orElseThrow()
+                .stored
+                .catalogue();
+        Map<String, StoppedHost> sources = new TreeMap<>();
+        for (GroupRow row : catalogue.groups().values()) {
+            if (wanted.test(row.name())) {
+                sources.put(row.name(), bestOf(hosts, row));
+            }
+        }
+        HostBackup.of(catalogue, sources.keySet())
+                .write(
+                        (group, target) ->
+                                Objects.requireNonNull(sources.get(group)).backupGroup(group, target),
+                        out);
+    }
+
+    private static StoppedHost bestOf(List<StoppedHost> hosts, GroupRow group) throws StorageException {
+        StoppedHost best = null;
+        EntryId bestLast = new EntryId(0, 0);
+        StringBuilder damage = new StringBuilder();
+        for (StoppedHost host : hosts) {
+            // A host that was away may have a deleted or replaced group of that name.
+            GroupRow own = host.stored.catalogue().group(group.name());
+            try {
+                if (own != null && own.clusterId() == group.clusterId() && own.replicaOn(host.id()) != null) {
+                    EntryId last = host.last(group.name());
+                    if (last.term() > bestLast.term()
+                            || (last.term() == bestLast.term() && last.index() > bestLast.index())) {
+                        best = host;
+                        bestLast = last;
+                    }
+                }
+            } catch (StorageException e) {
+                damage.append(". On ")
+                        .append(Ids.nameOf(host.id()))
+                        .append(": ")
+                        .append(e.getMessage());
+            }
+        }
+        if (best == null) {
+            throw new StorageException(
+                    "none of the directories has a sound replica of \"" + group.name() + "\", which ran on the hosts "
+                            + group.hosts() + ". Add one of theirs, or leave the group out" + damage);
+        }
+        return best;
     }
 
     /**

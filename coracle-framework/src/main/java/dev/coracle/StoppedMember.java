@@ -227,8 +227,7 @@ public final class StoppedMember implements AutoCloseable {
                 reader,
                 id,
                 table -> table.withConfiguration(ConfState.ofVoters(id), Ids.byId()),
-                snapshots,
-                log,
+                RestoredLog.Snapshots.of(snapshots, log),
                 entry -> log.append(GROUP, HardState.EMPTY, List.of(entry)));
         log.append(
                 GROUP, new HardState(restored.last().term(), 0, restored.last().index()), List.of());

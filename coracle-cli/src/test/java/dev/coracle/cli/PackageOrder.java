@@ -95,6 +95,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "member",
                         "placement",
                         "hosted",
+                        "admin",
                         "host"),
                 List.of(root + ".effects"));
     }

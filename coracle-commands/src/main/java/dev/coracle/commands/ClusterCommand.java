@@ -26,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -55,6 +54,11 @@ import picocli.CommandLine.Spec;
             PlacementOperations.Drain.class,
             PlacementOperations.Pause.class,
             PlacementOperations.Resume.class,
+            LifeOperations.Create.class,
+            LifeOperations.Delete.class,
+            LifeOperations.Repair.class,
+            LifeOperations.Recover.class,
+            LifeOperations.Restore.class,
             CanStopCommand.class,
             ClusterOperations.Add.class,
             ClusterOperations.Replace.class,
@@ -140,7 +144,7 @@ public final class ClusterCommand implements Runnable {
                 boolean groupIsDown = String.valueOf(e.getMessage()).startsWith("no host can back up");
                 if (!out.isIntactAndNotEmpty()
                         || groupIsDown
-                        || origin.directory != null
+                        || !origin.directories.isEmpty()
                         || attempt == BACKUP_ATTEMPTS) {
                     throw e;
                 }
@@ -158,12 +162,19 @@ public final class ClusterCommand implements Runnable {
                 description = "Members of the running cluster, by their Raft addresses: the first that delivers one.")
         private List<String> addresses = List.of();
 
-        @Option(names = "--from", paramLabel = "DIR", description = "The data directory of a member that does not run.")
-        private @Nullable Path directory;
+        @Option(
+                names = "--from",
+                paramLabel = "DIR",
+                description =
+                        "The data directory of a member that does not run. For hosts, repeat it: each group comes from its best replica.")
+        private List<Path> directories = List.of();
 
         void backup(OutputStream out, BackupOptions options) throws IOException, StartException, StorageException {
+            Path directory = directories.isEmpty() ? null : directories.get(0);
             if (directory == null) {
                 backupRunning(out, options);
+            } else if (directories.size() > 1) {
+                backupStopped(new ArrayList<>(), out, options);
             } else if (HostContents.isIn(new FileDisk(), directory)) {
                 try (StoppedHost host = StoppedHost.open(directory)) {
                     if (options.without.isEmpty()) {
@@ -180,6 +191,22 @@ public final class ClusterCommand implements Runnable {
                 try (StoppedMember member = StoppedMember.open(directory)) {
                     member.backup(out);
                 }
+            }
+        }
+
+        /** Opens the remaining directories, each within the one before. */
+        private void backupStopped(List<StoppedHost> open, OutputStream out, BackupOptions options)
+                throws IOException, StartException, StorageException {
+            if (open.size() == directories.size()) {
+                StoppedHost.backup(
+                        open,
+                        group -> options.without.stream().noneMatch(name -> GroupChoice.isMeant(group, name)),
+                        out);
+                return;
+            }
+            try (StoppedHost next = StoppedHost.open(directories.get(open.size()))) {
+                open.add(next);
+                backupStopped(open, out, options);
             }
         }
 
@@ -315,7 +342,7 @@ public final class ClusterCommand implements Runnable {
         });
     }
 
-    private static boolean isOfHosts(InputStream backup) throws IOException {
+    static boolean isOfHosts(InputStream backup) throws IOException {
         byte[] magic = "CoraHost".getBytes(StandardCharsets.US_ASCII);
         backup.mark(magic.length);
         byte[] found = backup.readNBytes(magic.length);

@@ -7,7 +7,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Asks before something is done to a directory that cannot be undone by the same command. */
+/** Asks before something is done that cannot be undone by the same command. */
 final class Confirmation {
     private Confirmation() {}
 
@@ -29,11 +29,19 @@ final class Confirmation {
      * @param yes whether the user has agreed by an option
      */
     static void require(String what, Path directory, boolean yes) {
+        require(
+                what,
+                "the directory's name",
+                String.valueOf(directory.toAbsolutePath().normalize().getFileName()),
+                yes);
+    }
+
+    /** The same for another name, which {@code subject} describes. */
+    static void require(String what, String subject, String name, boolean yes) {
         if (yes) {
             return;
         }
-        String name = String.valueOf(directory.toAbsolutePath().normalize().getFileName());
-        String answer = ask(what + " Type the directory's name, " + name + ", to go on:" + System.lineSeparator());
+        String answer = ask(what + " Type " + subject + ", " + name + ", to go on:" + System.lineSeparator());
         if (answer == null) {
             throw new CommandFailedException("nothing was changed: nobody answered. Say --yes if you are sure");
         }

@@ -110,17 +110,19 @@ final class GroupChoice {
                 .toList();
     }
 
-    private static boolean isMeant(String group, String name) {
+    static boolean isMeant(String group, String name) {
         return group.equals(name) || group.startsWith(name + "/");
     }
 
-    private static String describe(Collection<String> groups) {
+    static String describe(Collection<String> groups) {
         Map<String, Long> sizes = new TreeMap<>(groups.stream()
                 .collect(Collectors.groupingBy(group -> group.split("/", -1)[0], Collectors.counting())));
         return sizes.entrySet().stream()
                 .map(set -> groups.contains(set.getKey())
                         ? set.getKey()
-                        : set.getKey() + "/0 to " + set.getKey() + "/" + (set.getValue() - 1))
+                        : groups.contains(set.getKey() + "/" + (set.getValue() - 1))
+                                ? set.getKey() + "/0 to " + set.getKey() + "/" + (set.getValue() - 1)
+                                : set.getValue() + " of " + set.getKey())
                 .collect(Collectors.joining(", "));
     }
 }

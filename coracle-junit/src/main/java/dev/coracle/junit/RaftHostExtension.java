@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -118,7 +119,11 @@ public final class RaftHostExtension
      */
     public void awaitSameState(String group, GroupType<?, ?, ?> type) {
         List<Raft<?, ?, ?>> replicas = new ArrayList<>();
-        hosts.forEach(host -> host.replica(group, type).ifPresent(replicas::add));
+        // A host may not have heard of a group that was just created.
+        hosts.stream()
+                .filter(host -> host.groups().containsKey(group)
+                        || hosts.stream().noneMatch(other -> other.groups().containsKey(group)))
+                .forEach(host -> host.replica(group, type).ifPresent(replicas::add));
         if (replicas.isEmpty()) {
             throw new IllegalStateException("group: no replica of " + group + " runs; RaftHost.status tells why");
         }
@@ -127,13 +132,9 @@ public final class RaftHostExtension
 
     /** Sets the hosts' calendar forward, and returns when the timers that are then due in any group have fired. */
     public void advanceTime(Duration duration) {
-        calendar.advance(
-                duration,
-                any().groups().keySet().stream()
-                        .flatMap(group -> hosts.stream()
-                                .flatMap(host -> host.replica(group).stream())
-                                .limit(1))
-                        .toList());
+        Map<String, Raft<?, ?, ?>> replicas = new TreeMap<>();
+        hosts.forEach(host -> host.replicas().forEach(replicas::putIfAbsent));
+        calendar.advance(duration, List.copyOf(replicas.values()));
     }
 
     /** Lets a further host join, and waits until it has its share of the groups with a number of {@link GroupType#replicas}. */

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -46,12 +47,14 @@ final class EffectMeters {
     }
 
     static void bind(RaftHost host, MeterRegistry registry, Tags tags, Registrations registrations) {
-        for (String type : Set.copyOf(host.groups().values())) {
-            Supplier<List<EffectsStatus>> groups = () -> host.groups().entrySet().stream()
-                    .filter(group -> group.getValue().equals(type))
-                    .flatMap(group -> host.replica(group.getKey()).stream())
-                    .flatMap(EffectMeters::statusOf)
-                    .toList();
+        for (String type : TypeMeters.typesOf(host)) {
+            Supplier<List<EffectsStatus>> groups = () -> {
+                Map<String, String> types = host.groups();
+                return host.replicas().entrySet().stream()
+                        .filter(replica -> type.equals(types.get(replica.getKey())))
+                        .flatMap(replica -> statusOf(replica.getValue()))
+                        .toList();
+            };
             new EffectMeters(groups, registry, tags.and("type", type), registrations).bind();
         }
     }

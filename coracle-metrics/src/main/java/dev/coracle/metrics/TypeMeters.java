@@ -1,6 +1,7 @@
 package dev.coracle.metrics;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -12,10 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The meters of a host's groups, by type. Each replica is asked once for all meters that are read together. Thread-safe. */
@@ -78,6 +81,12 @@ final class TypeMeters {
             this.type = type;
         }
 
+        void keepCountersOf(Group other) {
+            for (int i = 0; i < values.length; i++) {
+                values[i] += GroupMeter.ALL.get(i).isCounter() ? other.values[i] : 0;
+            }
+        }
+
         void update(@Nullable RaftStatus status) {
             for (int i = 0; i < values.length; i++) {
                 GroupMeter meter = GroupMeter.ALL.get(i);
@@ -97,6 +106,10 @@ final class TypeMeters {
     private final RaftHost host;
     private final Tags tags;
     private final Map<String, Group> groups = new HashMap<>();
+
+    /** What the counters of deleted groups had reached, by type. */
+    private final Map<String, Group> deleted = new HashMap<>();
+
     private long sampledNanos = System.nanoTime() - FRESH_NANOS;
 
     TypeMeters(RaftHost host, Tags tags) {
@@ -109,9 +122,15 @@ final class TypeMeters {
         return replica.leader() != 0 && !replica.activity().unreadyReason().startsWith("it knows no leader");
     }
 
+    static Set<String> typesOf(RaftHost host) {
+        Set<String> types = new TreeSet<>(host.types());
+        types.addAll(host.groups().values());
+        return types;
+    }
+
     /** Registers the meters of the types that the host knows now, which include all that it can run. */
     void bindTo(MeterRegistry registry, Registrations registrations) {
-        for (String type : Set.copyOf(host.groups().values())) {
+        for (String type : typesOf(host)) {
             for (Count count : COUNTS) {
                 ToDoubleFunction<Group> value = group -> count.condition.test(group) ? 1 : 0;
                 registrations.add(registry, gauge(count.name, count.description, type, value, false, registry));
@@ -152,7 +171,7 @@ final class TypeMeters {
         if (System.nanoTime() - sampledNanos >= FRESH_NANOS) {
             sample();
         }
-        return groups.values().stream()
+        return Stream.concat(groups.values().stream(), deleted.values().stream())
                 .filter(group -> group.type.equals(type))
                 .mapToDouble(value)
                 .reduce(0, greatest ? Math::max : Double::sum);
@@ -161,17 +180,27 @@ final class TypeMeters {
     /** Asks all replicas at once, and waits for one second in all. */
     private void sample() {
         Map<Group, CompletableFuture<RaftStatus>> answers = new HashMap<>();
-        host.groups().forEach((name, type) -> {
+        Map<String, String> types = host.groups();
+        groups.entrySet().removeIf(known -> {
+            boolean gone = !known.getValue().type.equals(types.get(known.getKey()));
+            if (gone) {
+                deleted.computeIfAbsent(known.getValue().type, Group::new).keepCountersOf(known.getValue());
+            }
+            return gone;
+        });
+        Map<String, Raft<?, ?, ?>> replicas = host.replicas();
+        types.forEach((name, type) -> {
             Group group = groups.computeIfAbsent(name, absent -> new Group(type));
             group.stopped = false;
             group.isHere = true;
-            host.replica(name).ifPresentOrElse(replica -> answers.put(group, replica.statusAsync()), () -> {
-                Optional<GroupStatus> known = host.status(name);
-                group.isHere = known.isPresent();
-                group.stopped = known.filter(status -> status.state() == GroupStatus.State.STOPPED)
-                        .isPresent();
-                group.update(null);
-            });
+            Optional.ofNullable(replicas.get(name))
+                    .ifPresentOrElse(replica -> answers.put(group, replica.statusAsync()), () -> {
+                        Optional<GroupStatus> known = host.status(name);
+                        group.isHere = known.isPresent();
+                        group.stopped = known.filter(status -> status.state() == GroupStatus.State.STOPPED)
+                                .isPresent();
+                        group.update(null);
+                    });
         });
         long deadlineNanos = System.nanoTime() + LatestStatus.PATIENCE_NANOS;
         answers.forEach((group, answer) -> group.update(LatestStatus.await(answer, deadlineNanos - System.nanoTime())));

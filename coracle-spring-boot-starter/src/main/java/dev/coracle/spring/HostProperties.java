@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,19 +17,22 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  *     records the numbers, so they cannot be changed.
  * @param zone The failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
  * @param leaderZone The zone whose replicas should lead those groups.
+ * @param createdTypes Names of GroupType beans' types whose groups are created at run time. No group is declared for them.
  */
 @ConfigurationProperties(HostProperties.PREFIX)
 record HostProperties(
         @DefaultValue("false") boolean enabled,
         @Nullable Map<String, Integer> shards,
         @Nullable String zone,
-        @Nullable String leaderZone) {
+        @Nullable String leaderZone,
+        @Nullable List<String> createdTypes) {
     static final String PREFIX = RaftProperties.PREFIX + ".host";
 
     static boolean isSetting(ConfigurationPropertyName property) {
-        return Stream.of(".enabled", ".zone", ".leader-zone")
+        return Stream.of(".enabled", ".zone", ".leader-zone", ".created-types")
                         .map(name -> ConfigurationPropertyName.of(PREFIX + name))
                         .anyMatch(property::equals)
-                || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property);
+                || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property)
+                || ConfigurationPropertyName.of(PREFIX + ".created-types").isAncestorOf(property);
     }
 }

@@ -61,7 +61,7 @@ final class HostSettings {
         }
     }
 
-    /** Sets the zones, and declares one group or a set of shards for each type, under the type's name. */
+    /** Sets the zones, and declares one group or a set of shards for each type, under the type's name, unless its groups are created at run time. */
     static void declare(RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given) {
         try {
             set(given.zone(), builder::zone);
@@ -84,9 +84,18 @@ final class HostSettings {
                 throw new IllegalArgumentException(property + " must be at least 1");
             }
         });
+        List<String> created = Objects.requireNonNullElse(given.createdTypes(), List.of());
+        for (String name : created) {
+            if (!names.contains(name) || shards.containsKey(name)) {
+                throw new IllegalArgumentException(HostProperties.PREFIX + ".created-types: " + name
+                        + " must name the type of a GroupType bean that has no shards; the beans' types are " + names);
+            }
+        }
         for (GroupType<?, ?, ?> type : types) {
             Integer count = shards.get(type.name());
-            if (count == null) {
+            if (created.contains(type.name())) {
+                builder.type(type);
+            } else if (count == null) {
                 builder.group(type.name(), type);
             } else {
                 builder.shards(type.name(), type, count);

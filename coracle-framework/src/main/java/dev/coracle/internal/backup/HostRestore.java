@@ -3,10 +3,10 @@ package dev.coracle.internal.backup;
 import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
-import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
@@ -15,21 +15,15 @@ import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.node.Agent;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
-import dev.coracle.raft.ConfChangeSingle;
-import dev.coracle.raft.ConfChangeTransition;
-import dev.coracle.raft.ConfChangeType;
-import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
@@ -160,6 +154,10 @@ public final class HostRestore {
         if (streams.isEmpty()) {
             throw refused("the backups hold no group");
         }
+        if (streams.size() > CatalogueState.MAX_REPLICAS) {
+            throw refused("the backups hold " + streams.size() + " groups, and one host runs at most "
+                    + CatalogueState.MAX_REPLICAS + ". Start enough empty hosts, and restore into the running cluster");
+        }
         if (revisions == StoreRevisions.SMALL
                 && declarations.values().stream().noneMatch(declared -> isStore(declared.traits()))) {
             throw SmallRevisions.notOfStore();
@@ -180,7 +178,7 @@ public final class HostRestore {
         return traits.kind().equals(Kinds.STORE);
     }
 
-    private static StartException refused(String reason) {
+    static StartException refused(String reason) {
         return new StartException(StartException.Kind.CONTRADICTION, reason);
     }
 
@@ -198,55 +196,26 @@ public final class HostRestore {
             makeRoom(log, 0);
             SmallRevisions small =
                     revisions == StoreRevisions.SMALL && isStore(traits) ? new SmallRevisions(traits.kind()) : null;
-            RestoredLog restored = RestoredLog.fill(reader, id, this::alone, snapshots, log, entry -> {
+            Refounding group = new Refounding(id, entry -> {
                 if (small != null) {
                     small.readEntry(entry);
                 }
                 commit(log, entry);
             });
-            String kind = reader.head().kind();
-            if (!Kinds.match(traits.kind(), kind)) {
-                throw refused("\"" + row.name() + "\": the backup is of " + Kinds.describe(kind) + ", but the type \""
-                        + traits.type() + "\" runs " + Kinds.describe(traits.kind()));
-            }
-            if (restored.required().onDisk() && !traits.onDisk()) {
-                throw refused(
-                        "\"" + row.name() + "\": the backup is of a state machine on disk, but that of the type \""
-                                + traits.type() + "\" is on the heap");
-            }
+            RestoredLog restored = group.fill(reader, row.name(), traits, RestoredLog.Snapshots.of(snapshots, log));
             EntryId last = found(log, restored.last(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
             if (small != null) {
                 small.readSnapshot(snapshots, reader.head().snapshot());
                 commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
-            } else if (publishes && restored.required().covers(Version.EFFECTS)) {
-                commit(
-                        log,
-                        new Entry(
-                                last.term(),
-                                last.index() + 1,
-                                EntryType.NORMAL,
-                                new EffectEntry.Release(row.clusterId()).encode()));
+            } else if (publishes) {
+                group.release(restored, last, row.clusterId());
             }
             return restored.required();
         }
 
-        /** Forgets the removed members too: the new catalogue gives out their ids again, and they could never be added. */
-        private MemberTable alone(MemberTable old) {
-            MemberTable empty = new MemberTable(Ids.byId(), Ids.sorted(List.of()), 1, old.required());
-            return empty.withConfiguration(ConfState.ofVoters(id), Ids.byId());
-        }
-
-        /** Begins the new cluster's first term, with this host as the only voter. Returns the last entry. */
-        EntryId found(LogStore log, EntryId last, Bytes details, Version required) throws StorageException {
-            // The old cluster may have reached terms that the backup never saw, but not one for each millisecond.
-            long term = Math.max(last.term() + 1, world.timeMillis());
-            ConfChangeV2 change = new ConfChangeV2(
-                    ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, id)), details);
-            byte[] addition = NativeFormat.INSTANCE.changes().encode(change);
-            commit(log, new Entry(term, last.index() + 1, EntryType.CONF_CHANGE_V2, addition));
-            byte[] requirement = new Envelope.RequireVersion(required).encode();
-            commit(log, new Entry(term, last.index() + 2, EntryType.NORMAL, requirement));
-            return new EntryId(term, last.index() + 2);
+        EntryId found(LogStore log, EntryId last, Bytes details, Version required)
+                throws IOException, StorageException {
+            return new Refounding(id, entry -> commit(log, entry)).found(last, world.timeMillis(), details, required);
         }
 
         /** Appends an entry as committed, so that housekeeping can move it out of memory. */

@@ -30,6 +30,28 @@ import java.util.function.UnaryOperator;
 public record RestoredLog(EntryId last, Version required) {
     private static final long GROUP = 0;
 
+    /** Takes the snapshot with which an empty log begins. */
+    public interface Snapshots {
+        void write(SnapshotMetadata metadata, SnapshotHead head, InputStream rest) throws IOException, StorageException;
+
+        static Snapshots of(SnapshotStore store, LogStore log) {
+            return (metadata, head, rest) -> {
+                try (SnapshotStore.Sink sink = store.create(GROUP, metadata)) {
+                    head.write(sink.data());
+                    rest.transferTo(sink.data());
+                    sink.commit();
+                }
+                beginAt(metadata, log);
+            };
+        }
+    }
+
+    /** Records a stored snapshot as the beginning of an empty log. */
+    public static void beginAt(SnapshotMetadata snapshot, LogStore log) throws StorageException {
+        log.appendSnapshot(GROUP, snapshot);
+        log.append(GROUP, new HardState(snapshot.term(), 0, snapshot.index()), List.of());
+    }
+
     /**
      * Writes what a backup holds. Its members are left out, from the first entry on: they may run, and would be called.
      *
@@ -41,24 +63,17 @@ public record RestoredLog(EntryId last, Version required) {
             Backup.Reader reader,
             long id,
             UnaryOperator<MemberTable> members,
-            SnapshotStore snapshots,
-            LogStore log,
+            Snapshots snapshots,
             Backup.EntrySink entries)
             throws IOException, StorageException {
         EntryId start = reader.head().snapshot().id();
         SnapshotMetadata snapshot = new SnapshotMetadata(start.index(), start.term(), ConfState.ofVoters(id));
         Version[] required = {Version.NONE};
         if (snapshot.index() > 0) {
-            try (SnapshotStore.Sink sink = snapshots.create(GROUP, snapshot)) {
-                InputStream data = reader.data();
-                SnapshotHead head = SnapshotHead.read(data);
-                required[0] = head.table().required();
-                head.with(members.apply(head.table())).write(sink.data());
-                data.transferTo(sink.data());
-                sink.commit();
-            }
-            log.appendSnapshot(GROUP, snapshot);
-            log.append(GROUP, new HardState(snapshot.term(), 0, snapshot.index()), List.of());
+            InputStream data = reader.data();
+            SnapshotHead head = SnapshotHead.read(data);
+            required[0] = head.table().required();
+            snapshots.write(snapshot, head.with(members.apply(head.table())), data);
         }
         long[] term = {snapshot.term()};
         reader.readEntries(entry -> {

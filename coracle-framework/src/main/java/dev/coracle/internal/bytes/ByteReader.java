@@ -124,4 +124,18 @@ public final class ByteReader {
         position += length;
         return position - length;
     }
+
+    /** Reads one value. */
+    public interface Element<T> {
+        T read(ByteReader in) throws MalformedException;
+    }
+
+    /** Reads a count, and as many elements. */
+    public <T> List<T> list(String field, Element<T> element) throws MalformedException {
+        List<T> elements = new ArrayList<>();
+        for (int left = count(field, 1); left > 0; left--) {
+            elements.add(element.read(this));
+        }
+        return elements;
+    }
 }

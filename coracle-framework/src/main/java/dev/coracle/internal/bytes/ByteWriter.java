@@ -6,6 +6,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.function.BiConsumer;
 
 /** Writes the framework's encodings: fixed-width big-endian numbers, and length-prefixed strings and bytes. */
 public final class ByteWriter {
@@ -75,5 +76,12 @@ public final class ByteWriter {
         if (more > buffer.length - length) {
             buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(length, more), 2 * buffer.length));
         }
+    }
+
+    /** Writes a count, and the elements. */
+    public <T> ByteWriter list(Collection<T> elements, BiConsumer<T, ByteWriter> writer) {
+        int32(elements.size());
+        elements.forEach(element -> writer.accept(element, this));
+        return this;
     }
 }

@@ -4,6 +4,8 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Where a group is to run. Its replicas on all other hosts leave.
@@ -25,5 +27,18 @@ public record Arrangement(List<Long> hosts, Assignment assignment) {
 
     static Arrangement read(ByteReader in) throws MalformedException {
         return new Arrangement(in.ids("hosts"), Assignment.read(in));
+    }
+
+    static void writeAll(Map<String, Arrangement> byGroup, ByteWriter out) {
+        out.int32(byGroup.size());
+        new TreeMap<>(byGroup).forEach((name, arrangement) -> arrangement.write(out.text(name)));
+    }
+
+    static Map<String, Arrangement> readAll(ByteReader in) throws MalformedException {
+        Map<String, Arrangement> byGroup = new TreeMap<>();
+        for (int i = in.count("arrangements", 1); i > 0; i--) {
+            byGroup.put(in.text("group"), read(in));
+        }
+        return byGroup;
     }
 }

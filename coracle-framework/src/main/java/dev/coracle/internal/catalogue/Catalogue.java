@@ -3,6 +3,9 @@ package dev.coracle.internal.catalogue;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand.Create;
+import dev.coracle.internal.catalogue.CatalogueCommand.Delete;
+import dev.coracle.internal.catalogue.CatalogueCommand.Found;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.raft.ConfState;
 import java.io.IOException;
@@ -12,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 
 /**
  * The state machine of a host's root group. It records where replicas are, and decides that only for groups on every voter, which
@@ -19,6 +23,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class Catalogue implements StateMachine<CatalogueCommand, String> {
     public static final String ACCEPTED = "";
+
+    /** The result of a command that was planned for another state. */
+    public static final String OUTDATED = "the group or the hosts have changed meanwhile; try again";
+
     public static final Codec<String> RESULTS = Codec.utf8();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -52,6 +60,17 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
             publish(new Transition(state).settle(settle.reports()));
         } else if (command instanceof CatalogueCommand.Pause pause) {
             publish(new Transition(state).pause(pause.paused()));
+        } else if (command instanceof Create create) {
+            return create(create);
+        } else if (command instanceof Delete delete) {
+            return delete(delete);
+        } else if (command instanceof CatalogueCommand.Dropped dropped) {
+            publish(new Transition(state).dropped(dropped.reports()));
+        } else if (command instanceof CatalogueCommand.Reserve reserve) {
+            return publishIf(
+                    reserve.firstKey() == state.nextKey(), () -> new Transition(state).reserve(reserve.count()));
+        } else if (command instanceof Found found) {
+            return publishIf(fits(found), () -> new Transition(state).found(found));
         } else {
             publish(new Transition(state).forget(Set.copyOf(((CatalogueCommand.Forget) command).keys())));
         }
@@ -67,7 +86,7 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         if (!fitting.isEmpty()) {
             publish(new Transition(before).rearrange(fitting));
         }
-        return fitting.size() == steps.size() ? ACCEPTED : "the group or the hosts have changed meanwhile; try again";
+        return fitting.size() == steps.size() ? ACCEPTED : OUTDATED;
     }
 
     /** Only voters get new replicas, so a host that no longer votes and has none stays free. */
@@ -90,31 +109,108 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
                 return conflict;
             }
         }
-        List<Declaration> missing = command.declarations().stream()
-                .filter(declared -> !before.has(declared.name()))
+        List<Declaration> due = command.declarations().stream()
+                .filter(declared -> before.awaitsDeclaration(declared.name())
+                        && before.deletions().awaited(declared.name()).isEmpty())
                 .toList();
-        long added = missing.stream()
-                .mapToLong(declared -> Math.max(1, declared.shards()))
-                .sum();
-        if (added == 0) {
+        if (due.isEmpty()) {
             return ACCEPTED;
         }
-        if (before.groups().size() + added > CatalogueState.MAX_GROUPS) {
-            return "groups: " + before.groups().size() + " exist and " + added + " more are declared, but there may be"
-                    + " at most " + CatalogueState.MAX_GROUPS + "; declare fewer groups or shards";
-        }
-        if (before.hosts().isEmpty()) {
-            return "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
-        }
-        if (arrangements.values().stream().allMatch(each -> before.hosts().containsAll(each.hosts()))) {
+        List<Declaration> missing =
+                due.stream().filter(declared -> !before.has(declared.name())).toList();
+        List<GroupRow> adopted = due.stream()
+                .flatMap(declared -> before.all(declared.name()).stream())
+                .toList();
+        CatalogueState next = new Transition(before).declare(missing, command.seed(), arrangements, adopted);
+        int added = next.groups().size() - before.groups().size();
+        String refusal = before.lackOfRoom(added);
+        if (refusal == null && arrangements.isEmpty() && !hasRoom(next)) {
+            refusal =
+                    "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
+                            + " at most " + CatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
+        } else if (refusal == null && before.hosts().isEmpty()) {
+            refusal = "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
+        } else if (refusal == null && areOnVoters(arrangements) && hasRoom(next)) {
             // Otherwise the groups are still missing, and their host declares them again.
-            publish(new Transition(before).create(missing, command.seed(), arrangements));
+            publish(next);
         }
+        return refusal == null ? ACCEPTED : refusal;
+    }
+
+    private boolean areOnVoters(Map<String, Arrangement> arrangements) {
+        return arrangements.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
+    }
+
+    /** Whether no host gets replicas beyond its limit. */
+    private boolean hasRoom(CatalogueState next) {
+        return next.hosts().stream()
+                .allMatch(host -> next.groups().census().replicasOn(host)
+                        <= Math.max(
+                                CatalogueState.MAX_REPLICAS,
+                                state.groups().census().replicasOn(host)));
+    }
+
+    private String create(Create command) {
+        return publishIf(
+                command.firstKey() == state.nextKey()
+                        && areNew(command.declare().declarations())
+                        && areOnVoters(command.arrangements()),
+                () -> new Transition(state).create(command));
+    }
+
+    private boolean areNew(List<Declaration> declarations) {
+        Set<String> names = new HashSet<>();
+        return !state.hosts().isEmpty()
+                && state.lackOfRoom(declarations.stream()
+                                .mapToLong(each -> Math.max(1, each.shards()))
+                                .sum())
+                        == null
+                && declarations.stream()
+                        .map(Declaration::name)
+                        .allMatch(name -> names.add(name)
+                                && !state.has(name)
+                                && state.deletions().awaited(name).isEmpty());
+    }
+
+    private String delete(Delete command) {
+        GroupRow first = state.first(command.name());
+        return publishIf(
+                first != null
+                        && first.id() == command.id()
+                        && first.created() == command.created()
+                        && GroupNames.setOf(command.name()).equals(command.name()),
+                () -> new Transition(state).delete(command.name(), state.all(command.name())));
+    }
+
+    /** Each new group needs exactly one founding, and every other founding a group. */
+    private boolean fits(Found command) {
+        Set<String> added = new HashSet<>();
+        command.declarations().forEach(declared -> added.addAll(declared.groupNames()));
+        Set<String> names = new HashSet<>();
+        Set<Long> keys = new HashSet<>();
+        return areNew(command.declarations())
+                && command.foundings().stream()
+                        .allMatch(founding -> names.add(founding.group())
+                                && (added.contains(founding.group()) || state.group(founding.group()) != null)
+                                && founding.fits(state.group(founding.group()))
+                                && founding.additions() > 0
+                                && founding.seed().key() > 0
+                                && founding.seed().key() < state.nextKey()
+                                && keys.add(founding.seed().key())
+                                && (founding.seed().term() > 0 || state.hosts().contains(founding.host())))
+                && names.containsAll(added);
+    }
+
+    private String publishIf(boolean fits, Supplier<CatalogueState> transition) {
+        CatalogueState next = fits ? transition.get() : null;
+        if (next == null || !hasRoom(next)) {
+            return OUTDATED;
+        }
+        publish(next);
         return ACCEPTED;
     }
 
-    /**
-     * Places the replicas on the voters. The applier must call this with each configuration of the root group that it applies,
+    /** Places the replicas on the voters. The applier must call this with each configuration of the root group that it applies,
      * and may repeat it. Of a joint configuration, the new voters count.
      */
     public void follow(ConfState configuration) {

@@ -43,6 +43,11 @@ public sealed interface CatalogueCommand {
                     case Rearrange.TAG -> Rearrange.read(in);
                     case Settle.TAG -> Settle.read(in);
                     case Pause.TAG -> new Pause(in.bool("paused"));
+                    case Create.TAG -> Create.read(in);
+                    case Delete.TAG -> new Delete(in.text("name"), in.int64("id"), in.bool("created"));
+                    case Dropped.TAG -> Dropped.read(in);
+                    case Reserve.TAG -> new Reserve(in.int64("firstKey"), in.int32("count"));
+                    case Found.TAG -> Found.read(in);
                     default -> throw new MalformedException("tag", tag + " is not known here, update this node");
                 };
                 in.end("command");
@@ -131,17 +136,11 @@ public sealed interface CatalogueCommand {
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            out.int32(arrangements.size());
-            arrangements.forEach((name, arrangement) -> arrangement.write(out.text(name)));
+            Arrangement.writeAll(arrangements, out);
         }
 
         private static Place read(ByteReader in) throws MalformedException {
-            Declare declare = Declare.read(in);
-            Map<String, Arrangement> arrangements = new TreeMap<>();
-            for (int i = in.count("arrangements", 1); i > 0; i--) {
-                arrangements.put(in.text("group"), Arrangement.read(in));
-            }
-            return new Place(declare, arrangements);
+            return new Place(Declare.read(in), Arrangement.readAll(in));
         }
     }
 
@@ -207,6 +206,109 @@ public sealed interface CatalogueCommand {
         @Override
         public void write(ByteWriter out) {
             out.int8(TAG).bool(paused);
+        }
+    }
+
+    /**
+     * Creates groups at run time: all of them, or none.
+     *
+     * @param arrangements by name. A group without one runs on every voter
+     * @param firstKey the catalogue's next key when this was planned. So a late copy cannot bring a deleted group back
+     */
+    record Create(Declare declare, Map<String, Arrangement> arrangements, long firstKey) implements CatalogueCommand {
+        private static final int TAG = 7;
+
+        @Override
+        public void write(ByteWriter out) {
+            declare.writeFields(out.int8(TAG));
+            Arrangement.writeAll(arrangements, out);
+            out.int64(firstKey);
+        }
+
+        private static Create read(ByteReader in) throws MalformedException {
+            return new Create(Declare.read(in), Arrangement.readAll(in), in.int64("firstKey"));
+        }
+    }
+
+    /** Deletes a group or a set of shards, if its {@linkplain CatalogueState#first first row} still has this id and this flag. */
+    record Delete(String name, long id, boolean created) implements CatalogueCommand {
+        private static final int TAG = 8;
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG).text(name).int64(id).bool(created);
+        }
+    }
+
+    /** Reports that replicas of deleted groups have stopped for good. */
+    record Dropped(List<Report> reports) implements CatalogueCommand {
+        private static final int TAG = 9;
+
+        /**
+         * Concerns one replica.
+         *
+         * @param voters see {@link Deletion#staying}; 0 if the replica has not run, or its host was removed
+         */
+        public record Report(String group, long id, long host, int voters) {}
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG)
+                    .list(
+                            reports,
+                            (report, each) -> each.text(report.group)
+                                    .int64(report.id)
+                                    .int64(report.host)
+                                    .int32(report.voters));
+        }
+
+        private static Dropped read(ByteReader in) throws MalformedException {
+            return new Dropped(in.list(
+                    "reports",
+                    each -> new Report(
+                            each.text("group"), each.int64("id"), each.int64("host"), each.int32("voters"))));
+        }
+    }
+
+    /** Takes keys for the logs that a restore is about to write, if {@code firstKey} is still the next one. */
+    record Reserve(long firstKey, int count) implements CatalogueCommand {
+        private static final int TAG = 10;
+
+        public Reserve {
+            if (count < 1 || count > CatalogueState.MAX_GROUPS) {
+                throw new IllegalArgumentException("count: " + count + " must be 1 to " + CatalogueState.MAX_GROUPS);
+            }
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG).int64(firstKey).int32(count);
+        }
+    }
+
+    /**
+     * Restores or recovers groups: all of them, or none.
+     *
+     * @param declarations those of the names that are new
+     * @param applicationVersion what the groups' logs require
+     */
+    record Found(List<Declaration> declarations, List<Founding> foundings, int applicationVersion)
+            implements CatalogueCommand {
+        private static final int TAG = 11;
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG)
+                    .list(declarations, Declaration::write)
+                    .list(foundings, Founding::write)
+                    .int32(applicationVersion);
+        }
+
+        private static Found read(ByteReader in) throws MalformedException {
+            return new Found(
+                    in.list("declarations", Declaration::read),
+                    in.list("foundings", Founding::read),
+                    in.int32("applicationVersion"));
         }
     }
 }

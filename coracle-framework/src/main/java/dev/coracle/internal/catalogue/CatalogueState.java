@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,40 +18,39 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hosts the voters of the root group, ascending
  * @param groups the groups by name
- * @param shards the number of shards of each set. A set is here together with all its groups, or not at all
+ * @param shards the number of shards of each set. A set is here together with all its groups, or not at all. Never changed
  * @param nextGroup above every id that a group has had
  * @param nextKey above every key that a replica has had
  * @param paused whether an operator has stopped the planning of moves
  */
 public record CatalogueState(
         List<Long> hosts,
-        SortedMap<String, GroupRow> groups,
+        Rows groups,
         SortedMap<String, Integer> shards,
         long nextGroup,
         long nextKey,
-        boolean paused) {
-    /** The most groups that can be declared, beside the root group. */
-    public static final int MAX_GROUPS = 256;
+        boolean paused,
+        Deletions deletions) {
+    /** The most groups beside the root group, including those whose deletion is pending. */
+    public static final int MAX_GROUPS = 2048;
+
+    /** The most replicas on one host. */
+    public static final int MAX_REPLICAS = 256;
 
     /** The most hosts among which groups are placed. */
     public static final int MAX_HOSTS = 32;
 
     /** The catalogue before the first entry. The root group has the id and the key 0. */
     public static final CatalogueState EMPTY =
-            new CatalogueState(List.of(), new TreeMap<>(), new TreeMap<>(), 1, 1, false);
+            new CatalogueState(List.of(), Rows.EMPTY, Collections.emptySortedMap(), 1, 1, false, Deletions.NONE);
 
     private static final int FIRST_VERSION = 1;
 
     /** Adds assignments and the pause. It is written only if there are any, since release a5da3a54 stops at it. */
-    private static final int VERSION = 2;
+    private static final int WITH_ASSIGNMENTS = 2;
 
-    public CatalogueState {
-        hosts = List.copyOf(hosts);
-        groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
-        shards = Collections.unmodifiableSortedMap(new TreeMap<>(shards));
-        requireDistinctNumbers(groups.values(), nextGroup, nextKey);
-        requireCompleteSets(shards, groups.keySet());
-    }
+    /** Adds deletions, and rows that are created or seeded. It is likewise written only if there are any. */
+    private static final int VERSION = 3;
 
     private static void requireDistinctNumbers(Collection<GroupRow> rows, long nextGroup, long nextKey) {
         Set<Long> ids = new HashSet<>();
@@ -93,14 +93,65 @@ public record CatalogueState(
 
     /** Whether any group runs on only some of the hosts. */
     public boolean hasAssignments() {
-        return groups.values().stream().anyMatch(row -> row.assignment() != null);
+        return groups.census().assigned() > 0;
     }
 
     /** The state as clients get it; see {@link GroupRow#forClients}. */
     public CatalogueState forClients() {
-        SortedMap<String, GroupRow> rows = new TreeMap<>(groups);
-        rows.replaceAll((name, row) -> row.forClients());
-        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false);
+        Rows rows = Rows.EMPTY.with(
+                List.of(), groups.values().stream().map(GroupRow::forClients).toList());
+        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false, Deletions.NONE);
+    }
+
+    /**
+     * The same for a name that an operator has given.
+     *
+     * @throws IllegalArgumentException if there is no such group
+     */
+    public GroupRow require(String name) {
+        GroupRow row = groups.get(name);
+        if (row == null) {
+            throw new IllegalArgumentException(
+                    "there is no such group; the name of a shard ends with its number, as in carts/0");
+        }
+        return row;
+    }
+
+    /** The group with a name, or the first shard of the set with that name; null if there is neither. */
+    public @Nullable GroupRow first(String name) {
+        return groups.get(shards.containsKey(name) ? GroupNames.shard(name, 0) : name);
+    }
+
+    /** The group with a name, or all shards of the set with that name. */
+    public List<GroupRow> all(String name) {
+        return GroupNames.ofSet(name, shards.getOrDefault(name, 0)).stream()
+                .flatMap(group -> Stream.ofNullable(groups.get(group)))
+                .toList();
+    }
+
+    /** The state without some rows, for a plan that replaces them. */
+    public CatalogueState without(List<GroupRow> rows) {
+        return new CatalogueState(hosts, groups.with(rows, List.of()), shards, nextGroup, nextKey, paused, deletions);
+    }
+
+    /** How many groups have ever been deleted. */
+    public long deleted() {
+        return nextGroup - 1 - groups.size();
+    }
+
+    /** Whether a declaration of this name still has to be logged: to create its groups, or to protect those that were created. */
+    public boolean awaitsDeclaration(String name) {
+        GroupRow first = first(name);
+        return first == null ? !deletions.declared().contains(name) : first.created();
+    }
+
+    /** Why so many groups cannot be added; null if they can. */
+    public @Nullable String lackOfRoom(long added) {
+        int existing = groups.size() + deletions.pending().size();
+        return existing + added <= MAX_GROUPS
+                ? null
+                : "groups: " + existing + " exist, and with " + added + " more there would be over " + MAX_GROUPS
+                        + "; delete some, or use a second cluster";
     }
 
     /** Whether a group or a set of shards has this name. */
@@ -112,7 +163,7 @@ public record CatalogueState(
     public @Nullable String conflict(Declaration declared) {
         String name = declared.name();
         int count = shards.getOrDefault(name, 0);
-        GroupRow first = groups.get(count == 0 ? name : GroupNames.shard(name, 0));
+        GroupRow first = first(name);
         if (first == null) {
             return null;
         }
@@ -129,21 +180,30 @@ public record CatalogueState(
     }
 
     public byte[] encode() {
-        int version = paused || hasAssignments() ? VERSION : FIRST_VERSION;
+        int version =
+                !deletions.isEmpty() || groups.values().stream().anyMatch(row -> row.created() || row.seed() != null)
+                        ? VERSION
+                        : paused || hasAssignments() ? WITH_ASSIGNMENTS : FIRST_VERSION;
         ByteWriter out =
                 new ByteWriter().int8(version).ids(hosts).int64(nextGroup).int64(nextKey);
         out.int32(groups.size());
         groups.values().forEach(row -> row.write(out));
         out.int32(shards.size());
         shards.forEach((set, count) -> out.text(set).int32(count));
-        return (version == VERSION ? out.bool(paused) : out).toByteArray();
+        if (version >= WITH_ASSIGNMENTS) {
+            out.bool(paused);
+        }
+        if (version == VERSION) {
+            deletions.write(out);
+        }
+        return out.toByteArray();
     }
 
     public static CatalogueState decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         int version = in.int8("version");
         ByteReader.require(
-                version == FIRST_VERSION || version == VERSION,
+                version >= FIRST_VERSION && version <= VERSION,
                 "version",
                 version + " is not known here, update this node");
         List<Long> hosts = in.ids("hosts");
@@ -158,10 +218,20 @@ public record CatalogueState(
         for (int i = in.count("sets", 8); i > 0; i--) {
             ByteReader.require(shards.put(in.text("set"), in.int32("shards")) == null, "sets", "a name occurs twice");
         }
-        boolean paused = version == VERSION && in.bool("paused");
+        boolean paused = version >= WITH_ASSIGNMENTS && in.bool("paused");
+        Deletions deletions = version == VERSION ? Deletions.read(in) : Deletions.NONE;
         in.end("catalogue");
         try {
-            return new CatalogueState(hosts, groups, shards, nextGroup, nextKey, paused);
+            requireDistinctNumbers(groups.values(), nextGroup, nextKey);
+            requireCompleteSets(shards, groups.keySet());
+            return new CatalogueState(
+                    List.copyOf(hosts),
+                    Rows.EMPTY.with(List.of(), groups.values()),
+                    shards,
+                    nextGroup,
+                    nextKey,
+                    paused,
+                    deletions);
         } catch (IllegalArgumentException e) {
             throw new MalformedException("catalogue", String.valueOf(e.getMessage()));
         }

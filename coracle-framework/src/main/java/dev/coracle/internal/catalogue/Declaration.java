@@ -4,7 +4,6 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * A group, or a set of shards, that an application wants to exist.
@@ -25,19 +24,15 @@ public record Declaration(String name, int shards, GroupTraits traits, int since
 
     /** The names of the declared groups. */
     public List<String> groupNames() {
-        return shards == 0
-                ? List.of(name)
-                : IntStream.range(0, shards)
-                        .mapToObj(number -> GroupNames.shard(name, number))
-                        .toList();
+        return GroupNames.ofSet(name, shards);
     }
 
-    void write(ByteWriter out) {
+    public void write(ByteWriter out) {
         traits.write(out.text(name).int32(shards));
         out.int32(since);
     }
 
-    static Declaration read(ByteReader in) throws MalformedException {
+    public static Declaration read(ByteReader in) throws MalformedException {
         return new Declaration(in.text("name"), in.int32("shards"), GroupTraits.read(in), in.int32("since"));
     }
 }

@@ -1,6 +1,8 @@
 package dev.coracle.internal.catalogue;
 
+import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** The names of groups, of sets of shards and of types. They are safe in file names, URLs and log lines. */
 public final class GroupNames {
@@ -28,6 +30,20 @@ public final class GroupNames {
     /** The name of the group that is one shard of a set. No application can choose such a name. */
     public static String shard(String set, int number) {
         return set + "/" + number;
+    }
+
+    /** The groups of a set with so many shards; with 0, the single group of that name. */
+    public static List<String> ofSet(String name, int shards) {
+        return shards == 0
+                ? List.of(name)
+                : IntStream.range(0, shards)
+                        .mapToObj(number -> shard(name, number))
+                        .toList();
+    }
+
+    /** The error of a client whose group is gone. */
+    public static String deleted(String group) {
+        return "the group \"" + group + "\" was deleted. If one of its name is created again, ask for a new client";
     }
 
     /** The name of a shard's set, or that of any other group itself. */

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group in the catalogue. Only {@code additions}, {@code replicas} and {@code assignment} ever change.
+ * A group in the catalogue. Its id, its name and its traits never change, and its cluster id only by a {@link Founding}.
  *
  * @param id counts the groups from 1, in the order of their creation
  * @param firstMembers the voters of the group's first entries, ascending. Only these replicas may write those entries
@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param additions how many replicas were placed after the creation
  * @param replicas at most one on each host, ascending by host
  * @param assignment null if the group has a replica on each voter of the root group
+ * @param created whether it was created at run time, and no builder has ever declared its name
+ * @param seed null unless one of the replicas is the one from which it was restored or recovered
  */
 public record GroupRow(
         long id,
@@ -26,10 +28,13 @@ public record GroupRow(
         List<Long> firstMembers,
         int additions,
         List<ReplicaRow> replicas,
-        @Nullable Assignment assignment) {
-    // The first byte of a row.
-    private static final int ON_EVERY_VOTER = 0;
+        @Nullable Assignment assignment,
+        boolean created,
+        @Nullable Seed seed) {
+    // The bits of a row's first byte.
     private static final int ASSIGNED = 1;
+    private static final int CREATED = 2;
+    private static final int SEEDED = 4;
 
     public GroupRow {
         firstMembers = List.copyOf(firstMembers);
@@ -53,7 +58,7 @@ public record GroupRow(
             List<Long> firstMembers,
             int additions,
             List<ReplicaRow> replicas) {
-        this(id, name, traits, clusterId, firstMembers, additions, replicas, null);
+        this(id, name, traits, clusterId, firstMembers, additions, replicas, null, false, null);
     }
 
     /** The replica on a host, or null if it has none. */
@@ -62,6 +67,11 @@ public record GroupRow(
                 .filter(replica -> replica.host() == host)
                 .findFirst()
                 .orElse(null);
+    }
+
+    /** Null unless the group was restored or recovered from this replica. */
+    public @Nullable Seed seedOf(ReplicaRow replica) {
+        return seed != null && seed.key() == replica.key() ? seed : null;
     }
 
     /** Whether a host has a replica, or gets one as soon as it votes. */
@@ -78,6 +88,11 @@ public record GroupRow(
     public boolean isMoving(long host) {
         ReplicaRow replica = assignment == null ? null : replicaOn(host);
         return replica != null && (replica.leaving() || host == target());
+    }
+
+    /** The hosts of all replicas, ascending. */
+    public List<Long> hosts() {
+        return replicas.stream().map(ReplicaRow::host).toList();
     }
 
     /** The hosts whose replicas leave, or those whose replicas stay, ascending. */
@@ -115,6 +130,12 @@ public record GroupRow(
         return List.copyOf(order);
     }
 
+    /** The host that should lead; 0 if all replicas leave. */
+    public long leaderHost() {
+        List<Long> order = leaderOrder();
+        return order.isEmpty() ? 0 : ReplicaRow.hostOf(order.get(0));
+    }
+
     /** Replaces the ids of this group's members in a text by those of their hosts, which are what operators know. */
     public String namingHosts(String text) {
         String named = text;
@@ -125,30 +146,38 @@ public record GroupRow(
     }
 
     GroupRow with(int newAdditions, List<ReplicaRow> newReplicas, @Nullable Assignment newAssignment) {
-        return new GroupRow(id, name, traits, clusterId, firstMembers, newAdditions, newReplicas, newAssignment);
+        Seed kept = seed != null && newReplicas.stream().anyMatch(replica -> replica.key() == seed.key()) ? seed : null;
+        return new GroupRow(
+                id, name, traits, clusterId, firstMembers, newAdditions, newReplicas, newAssignment, created, kept);
     }
 
-    /** The row as clients get it. They need only the replicas, and those of release a5da3a54 cannot read an assignment. */
+    GroupRow declared() {
+        return new GroupRow(id, name, traits, clusterId, firstMembers, additions, replicas, assignment, false, seed);
+    }
+
+    /** The row as clients get it. They need only the replicas, and those of release a5da3a54 can read nothing more. */
     public GroupRow forClients() {
-        return with(additions, replicas, null);
+        return new GroupRow(id, name, traits, clusterId, firstMembers, additions, replicas);
     }
 
     /** Encodes the row, for a snapshot or a reply. */
     public void write(ByteWriter out) {
-        traits.write(out.int8(assignment == null ? ON_EVERY_VOTER : ASSIGNED)
-                .int64(id)
-                .text(name));
+        int wish = (assignment == null ? 0 : ASSIGNED) | (created ? CREATED : 0) | (seed == null ? 0 : SEEDED);
+        traits.write(out.int8(wish).int64(id).text(name));
         out.int64(clusterId).ids(firstMembers).int32(additions).int32(replicas.size());
         replicas.forEach(replica -> replica.write(out));
         if (assignment != null) {
             assignment.write(out);
+        }
+        if (seed != null) {
+            seed.write(out);
         }
     }
 
     public static GroupRow read(ByteReader in) throws MalformedException {
         int wish = in.int8("wish");
         ByteReader.require(
-                wish == ON_EVERY_VOTER || wish == ASSIGNED, "wish", wish + " is not known here, update this node");
+                (wish & ~(ASSIGNED | CREATED | SEEDED)) == 0, "wish", wish + " is not known here, update this node");
         try {
             long id = in.int64("id");
             String name = in.text("name");
@@ -160,8 +189,19 @@ public record GroupRow(
             for (int i = in.count("replicas", 17); i > 0; i--) {
                 replicas.add(ReplicaRow.read(in));
             }
-            Assignment assignment = wish == ASSIGNED ? Assignment.read(in) : null;
-            return new GroupRow(id, name, traits, clusterId, firstMembers, additions, replicas, assignment);
+            Assignment assignment = (wish & ASSIGNED) == 0 ? null : Assignment.read(in);
+            Seed seed = (wish & SEEDED) == 0 ? null : Seed.read(in);
+            return new GroupRow(
+                    id,
+                    name,
+                    traits,
+                    clusterId,
+                    firstMembers,
+                    additions,
+                    replicas,
+                    assignment,
+                    (wish & CREATED) != 0,
+                    seed);
         } catch (IllegalArgumentException e) {
             throw new MalformedException("group", String.valueOf(e.getMessage()));
         }

@@ -1,12 +1,18 @@
 package dev.coracle.internal.catalogue;
 
+import dev.coracle.internal.catalogue.CatalogueCommand.Create;
+import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.CatalogueCommand.Found;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
+import dev.coracle.raft.Check;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,70 +23,167 @@ import org.jspecify.annotations.Nullable;
  * part of the log's format. Used once.
  */
 final class Transition {
-    private final SortedMap<String, GroupRow> groups;
-    private final SortedMap<String, Integer> shards;
+    private final Rows before;
+
+    /** The rows that are new or changed, by name. */
+    private final Map<String, GroupRow> changed = new TreeMap<>();
+
+    private List<GroupRow> deleted = List.of();
+    private SortedMap<String, Integer> shards;
     private List<Long> hosts;
     private long nextGroup;
     private long nextKey;
     private boolean paused;
+    private Deletions deletions;
 
-    Transition(CatalogueState before) {
-        groups = new TreeMap<>(before.groups());
-        shards = new TreeMap<>(before.shards());
-        hosts = before.hosts();
-        nextGroup = before.nextGroup();
-        nextKey = before.nextKey();
-        paused = before.paused();
+    Transition(CatalogueState state) {
+        before = state.groups();
+        shards = state.shards();
+        hosts = state.hosts();
+        nextGroup = state.nextGroup();
+        nextKey = state.nextKey();
+        paused = state.paused();
+        deletions = state.deletions();
     }
 
-    /** Creates the groups of declarations whose names are free, with a first member on each host unless they are arranged. */
-    CatalogueState create(List<Declaration> declarations, long seed, Map<String, Arrangement> arrangements) {
+    /** Creates the groups of declarations whose names are free, and marks some that exist as declared. */
+    CatalogueState declare(
+            List<Declaration> missing, long seed, Map<String, Arrangement> arrangements, List<GroupRow> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
-        groups.values().forEach(row -> clusterIds.add(row.clusterId()));
-        for (Declaration declared : declarations) {
-            if (declared.shards() > 0) {
-                shards.put(declared.name(), declared.shards());
-            }
-            for (String name : declared.groupNames()) {
-                long id = nextGroup++;
-                // An odd factor spreads consecutive ids over all bits.
-                long clusterId = (seed + id) * 0x9e37_79b9_7f4a_7c15L;
-                while (!clusterIds.add(clusterId)) {
-                    clusterId++;
-                }
-                List<ReplicaRow> replicas = new ArrayList<>();
-                Arrangement arranged = arrangements.get(name);
-                List<Long> first = arranged == null ? hosts : arranged.hosts();
-                Assignment assignment =
-                        arranged == null ? null : arranged.assignment().withoutTarget();
-                first.forEach(host -> replicas.add(new ReplicaRow(host, nextKey++, false)));
-                groups.put(name, new GroupRow(id, name, declared.traits(), clusterId, first, 0, replicas, assignment));
-            }
+        before.values().forEach(row -> clusterIds.add(row.clusterId()));
+        missing.forEach(declared -> add(declared, seed, arrangements, clusterIds, false));
+        adopted.forEach(row -> put(row.declared()));
+        return state();
+    }
+
+    /** The seed is random, which keeps the cluster ids apart without a look at all rows. */
+    CatalogueState create(Create command) {
+        Set<Long> clusterIds = new HashSet<>(Set.of(0L));
+        for (Declaration declared : command.declare().declarations()) {
+            add(declared, command.declare().seed(), command.arrangements(), clusterIds, takeName(declared));
         }
         return state();
     }
 
-    CatalogueState follow(List<Long> voters) {
-        hosts = voters;
-        groups.replaceAll((name, row) -> row.assignment() == null ? placed(row, hosts, Set.of(), null) : row);
+    /** Returns whether no builder has ever declared the name. */
+    private boolean takeName(Declaration declared) {
+        boolean isNew = !deletions.declared().contains(declared.name());
+        deletions = deletions.withDeclared(declared.name(), false);
+        return isNew;
+    }
+
+    /** Gives each group a first member on each host, unless it is arranged. */
+    private void add(
+            Declaration declared,
+            long seed,
+            Map<String, Arrangement> arrangements,
+            Set<Long> clusterIds,
+            boolean created) {
+        setShards(declared.name(), declared.shards());
+        for (String name : declared.groupNames()) {
+            long id = nextGroup++;
+            // An odd factor spreads consecutive ids over all bits.
+            long clusterId = (seed + id) * 0x9e37_79b9_7f4a_7c15L;
+            while (!clusterIds.add(clusterId)) {
+                clusterId++;
+            }
+            List<ReplicaRow> replicas = new ArrayList<>();
+            Arrangement arranged = arrangements.get(name);
+            List<Long> first = arranged == null ? hosts : arranged.hosts();
+            Assignment assignment =
+                    arranged == null ? null : arranged.assignment().withoutTarget();
+            first.forEach(host -> replicas.add(new ReplicaRow(host, nextKey++, false)));
+            put(new GroupRow(id, name, declared.traits(), clusterId, first, 0, replicas, assignment, created, null));
+        }
+    }
+
+    private void setShards(String set, int count) {
+        if (shards.getOrDefault(set, 0) != count) {
+            shards = new TreeMap<>(shards);
+            shards.put(set, count);
+            shards.remove(set, 0);
+        }
+    }
+
+    CatalogueState delete(String name, List<GroupRow> rows) {
+        deleted = rows;
+        setShards(name, 0);
+        deletions = deletions
+                .with(rows.stream().map(Deletion::of).toList())
+                .withDeclared(name, !rows.get(0).created());
         return state();
     }
 
+    CatalogueState dropped(List<Dropped.Report> reports) {
+        Map<String, Deletion> reported = new TreeMap<>();
+        for (Dropped.Report report : reports) {
+            Deletion deletion =
+                    reported.getOrDefault(report.group(), deletions.pending().get(report.group()));
+            if (deletion != null && deletion.row().id() == report.id()) {
+                reported.put(report.group(), deletion.without(report.host(), Math.max(0, report.voters())));
+            }
+        }
+        deletions = deletions.with(List.copyOf(reported.values()));
+        return state();
+    }
+
+    CatalogueState reserve(int count) {
+        nextKey += count;
+        return state();
+    }
+
+    CatalogueState found(Found command) {
+        // The rows of new groups have no replicas until their foundings.
+        for (Declaration declared : command.declarations()) {
+            boolean created = takeName(declared);
+            setShards(declared.name(), declared.shards());
+            for (String name : declared.groupNames()) {
+                put(new GroupRow(
+                        nextGroup++, name, declared.traits(), 0, List.of(), 0, List.of(), null, created, null));
+            }
+        }
+        command.foundings().forEach(founding -> put(founded(Objects.requireNonNull(row(founding.group())), founding)));
+        return state();
+    }
+
+    private GroupRow founded(GroupRow old, Founding founding) {
+        int replicas = founding.replicas();
+        GroupRow row = new GroupRow(
+                old.id(),
+                old.name(),
+                old.traits(),
+                founding.clusterId(),
+                List.of(),
+                founding.additions(),
+                List.of(new ReplicaRow(founding.memberId(), founding.seed().key(), false)),
+                replicas == 0 ? null : new Assignment(replicas, Math.min(replicas, hosts.size()), founding.host(), 0),
+                old.created(),
+                founding.seed());
+        return replicas == 0 ? placed(row, hosts, Set.of(), null) : row;
+    }
+
+    CatalogueState follow(List<Long> voters) {
+        hosts = voters;
+        return forget(Set.of());
+    }
+
     CatalogueState forget(Set<Long> keys) {
-        groups.replaceAll((name, row) -> row.assignment() == null ? placed(row, hosts, keys, null) : row);
+        before.values().stream()
+                .filter(row -> row.assignment() == null)
+                .forEach(row -> put(placed(row, hosts, keys, null)));
         return state();
     }
 
     CatalogueState rearrange(List<Rearrange.Step> steps) {
         for (Rearrange.Step step : steps) {
             Arrangement next = step.arrangement();
-            groups.put(step.expected().name(), placed(step.expected(), next.hosts(), Set.of(), next.assignment()));
+            put(placed(step.expected(), next.hosts(), Set.of(), next.assignment()));
         }
         return state();
     }
 
     CatalogueState settle(List<Settle.Report> reports) {
-        reports.forEach(report -> groups.computeIfPresent(report.group(), (name, row) -> settled(row, report)));
+        reports.forEach(report -> Optional.ofNullable(row(report.group())).ifPresent(row -> put(settled(row, report))));
         return state();
     }
 
@@ -122,7 +225,20 @@ final class Transition {
         return row.with(additions, replicas, assignment);
     }
 
+    private @Nullable GroupRow row(String name) {
+        return changed.getOrDefault(name, before.get(name));
+    }
+
+    private void put(GroupRow row) {
+        Check.that(
+                row.id() < nextGroup && row.replicas().stream().allMatch(replica -> replica.key() < nextKey),
+                "group %d has an id or a key that was not given out",
+                row.id());
+        changed.put(row.name(), row);
+    }
+
     private CatalogueState state() {
-        return new CatalogueState(hosts, groups, shards, nextGroup, nextKey, paused);
+        return new CatalogueState(
+                hosts, before.with(deleted, changed.values()), shards, nextGroup, nextKey, paused, deletions);
     }
 }

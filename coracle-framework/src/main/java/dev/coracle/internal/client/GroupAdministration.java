@@ -126,6 +126,24 @@ public final class GroupAdministration {
         });
     }
 
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> repair(String name, long host) {
+        byte[] request = Receiver.append(new PlacementClient(calls).timed(new ByteWriter().text(name)), host);
+        return run(name, calls.timeout(), group -> {
+            String address = group.on(host).address();
+            return PlacementClient.explained(
+                            CallKind.REPAIR_REPLICA,
+                            address,
+                            calls.call(
+                                    group.hosts.clusterId(),
+                                    address,
+                                    CallKind.REPAIR_REPLICA,
+                                    request,
+                                    calls.timeout()))
+                    .thenApply(reply -> null);
+        });
+    }
+
     public CompletableFuture<Verification> verify(String name, Duration timeout) {
         if (timeout.compareTo(Duration.ZERO) <= 0) {
             throw new IllegalArgumentException("timeout: " + timeout + " must be greater than 0");

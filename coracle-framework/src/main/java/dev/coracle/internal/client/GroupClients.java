@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,7 +114,7 @@ public final class GroupClients {
     PendingRequests forOperator(GroupRow row) {
         ExpectedGroup any = new ExpectedGroup(row.name(), row.traits().type(), Kinds.NONE, "", 0);
         synchronized (groups) {
-            return groups.computeIfAbsent(any, absent -> newGroup(any, 0)).requests;
+            return current(any, 0, known -> known.precedes(row)).requests;
         }
     }
 
@@ -140,7 +141,25 @@ public final class GroupClients {
     private Group group(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
         ExpectedGroup expected = new ExpectedGroup(name, type.name(), type.template().kind, set, shards);
         synchronized (groups) {
-            return groups.computeIfAbsent(expected, same -> newGroup(expected, type.template().maxEntryBytes));
+            return current(expected, type.template().maxEntryBytes, known -> false);
+        }
+    }
+
+    /** The way to a deleted group stays with those who have it. */
+    private Group current(ExpectedGroup expected, long maxEntryBytes, Predicate<GroupLocator> isOutdated) {
+        Group known = groups.get(expected);
+        if (known == null || known.locator.isDeleted() || isOutdated.test(known.locator)) {
+            known = newGroup(expected, maxEntryBytes);
+            groups.put(expected, known);
+        }
+        return known;
+    }
+
+    /** Lets later calls find a group or a set of shards anew, since the name may have changed hands. */
+    public void forget(String name) {
+        synchronized (groups) {
+            groups.keySet()
+                    .removeIf(expected -> GroupNames.setOf(expected.name()).equals(name));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.Member;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.ParkedAttempts;
@@ -31,6 +32,12 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
     private volatile @Nullable Place place;
     private volatile int shards;
 
+    /** The first place in the present cluster. Its id tells the group from a successor of its name. Written by the lookups' worker. */
+    private volatile @Nullable Place first;
+
+    /** Invariant: once set, it stays set. */
+    private volatile boolean deleted;
+
     GroupLocator(
             ExpectedGroup expected, ClusterBinding cluster, Peers peers, GroupLookups lookups, ParkedAttempts parked) {
         super(expected.name(), peers.sender, parked);
@@ -44,6 +51,16 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
     @Override
     public String name() {
         return expected.name();
+    }
+
+    boolean isDeleted() {
+        return deleted;
+    }
+
+    /** Whether this has located a predecessor of a group. */
+    boolean precedes(GroupRow row) {
+        Place known = first;
+        return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
     }
 
     /** The size of the group's set of shards; 0 if it is in none, or has not been located. */
@@ -65,7 +82,10 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
     @Override
     public @Nullable Destination locate(Attempt<?> attempt, long nowNanos) {
         Place known = place;
-        if (known == null || known.rootId != cluster.id()) {
+        if (deleted) {
+            attempt.giveUp(Replies.refused(GroupNames.deleted(name())));
+            return null;
+        } else if (known == null || known.rootId != cluster.id()) {
             park(attempt, noLeaderReason);
             return null;
         } else if (attempt.task() instanceof LocateTask task) {
@@ -103,6 +123,16 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
         return new GroupLookups.Lookup() {
             @Override
             public void found(long rootId, GroupLocations.Location location) {
+                Place earliest = first;
+                if (precedes(location.row())) {
+                    absent();
+                    return;
+                } else if (earliest != null
+                        && earliest.rootId == rootId
+                        && earliest.row.id() != location.row().id()) {
+                    // That host still has a predecessor.
+                    return;
+                }
                 String conflict = expected.conflict(location);
                 if (conflict != null) {
                     place = null;
@@ -112,6 +142,7 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
                 Place before = place;
                 shards = location.shards();
                 place = new Place(rootId, location.row());
+                first = earliest != null && earliest.rootId == rootId ? earliest : place;
                 boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != leader();
                 if (newLeader) {
                     onLeader(location.leaderHost());
@@ -123,8 +154,10 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
 
             @Override
             public void absent() {
+                Place earliest = first;
+                deleted = deleted || (earliest != null && earliest.rootId == cluster.id());
                 place = null;
-                stop(Replies.refused(expected.absence()));
+                stop(Replies.refused(deleted ? GroupNames.deleted(name()) : expected.absence()));
             }
 
             @Override

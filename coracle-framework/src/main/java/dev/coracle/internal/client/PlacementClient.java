@@ -1,16 +1,19 @@
 package dev.coracle.internal.client;
 
+import dev.coracle.GroupRecovery;
 import dev.coracle.PlacementStatus;
+import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.RecoveryCall;
 import dev.coracle.internal.status.PlacementCall;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** An operator's requests about the places of replicas. They go to the leader of the hosts if there is one, since it does the planning. */
+/** An operator's requests about groups and the places of their replicas. They go to the leader of the hosts if there is one, since it does the planning. */
 public record PlacementClient(OperatorCalls calls) {
     public CompletableFuture<PlacementStatus> status() {
         return call(CallKind.PLACEMENT, new ByteWriter(), PlacementCall::decode);
@@ -25,6 +28,27 @@ public record PlacementClient(OperatorCalls calls) {
         return withoutResult(CallKind.PAUSE_MOVES, new ByteWriter().bool(paused));
     }
 
+    public CompletableFuture<@Nullable Void> create(String group, String type) {
+        return withoutResult(
+                CallKind.CREATE_GROUP, timed(new ByteWriter().text(group).text(type)));
+    }
+
+    public CompletableFuture<Boolean> delete(String group) {
+        return call(
+                CallKind.DELETE_GROUP,
+                timed(new ByteWriter().text(group)),
+                reply -> new ByteReader(reply).bool("found"));
+    }
+
+    public CompletableFuture<GroupRecovery> recover(String group, boolean dryRun) {
+        return call(CallKind.RECOVER_GROUP, timed(new ByteWriter().text(group).bool(dryRun)), RecoveryCall::decode);
+    }
+
+    /** Leaves the host time to fail with its own reason. */
+    ByteWriter timed(ByteWriter request) {
+        return request.int64(calls.timeout().toNanos() / 10 * 9);
+    }
+
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     private CompletableFuture<@Nullable Void> withoutResult(int kind, ByteWriter request) {
         return call(kind, request, reply -> null);
@@ -35,14 +59,24 @@ public record PlacementClient(OperatorCalls calls) {
                 calls.timeout(),
                 () -> calls.find()
                         .thenCompose(this::preferLeader)
-                        .thenCompose(host -> calls.call(
-                                        host.clusterId(), host.address(), kind, request.toByteArray(), calls.timeout())
-                                .thenApply(Calls.decoding(host.address(), decoder))
-                                .exceptionallyCompose(error -> CompletableFuture.failedFuture(
-                                        Calls.isUnknownKind(kind, Calls.text(error))
-                                                ? new IOException(host.address()
-                                                        + " runs an older Coracle, which has all groups on all hosts")
-                                                : OperatorCalls.asIoException(error)))));
+                        .thenCompose(host -> explained(
+                                kind,
+                                host.address(),
+                                calls.call(
+                                                host.clusterId(),
+                                                host.address(),
+                                                kind,
+                                                request.toByteArray(),
+                                                calls.timeout())
+                                        .thenApply(Calls.decoding(host.address(), decoder)))));
+    }
+
+    /** Fails with an {@link IOException}, which says so if the host does not know the call. */
+    static <T> CompletableFuture<T> explained(int kind, String address, CompletableFuture<T> call) {
+        return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
+                Calls.isUnknownKind(kind, Calls.text(error))
+                        ? new IOException(address + " runs an older Coracle, which has all groups on all hosts")
+                        : OperatorCalls.asIoException(error)));
     }
 
     private CompletableFuture<MembersReply> preferLeader(MembersReply found) {

@@ -1,8 +1,6 @@
 package dev.coracle.internal.delivery;
 
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.effect.Address;
-import dev.coracle.internal.effect.EffectEntry;
 import dev.coracle.internal.effect.EffectState;
 import dev.coracle.internal.effect.Message;
 import dev.coracle.internal.effect.Receipt;
@@ -12,20 +10,19 @@ import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import java.util.OptionalInt;
 
 /** Delivers messages to the leaders of other groups. */
 public final class Couriers implements Carrier {
     /** Begins the problem of two groups that disagree about the last message between them. */
     static final String GAP = "the two groups are from different moments";
 
-    private final Recipients recipients;
+    private final AddressBook addresses;
     private final Proposals proposals;
     private final VersionGate gate;
     private final Limits limits;
 
-    public Couriers(Recipients recipients, Proposals proposals, VersionGate gate, Limits limits) {
-        this.recipients = recipients;
+    public Couriers(AddressBook addresses, Proposals proposals, VersionGate gate, Limits limits) {
+        this.addresses = addresses;
         this.proposals = proposals;
         this.gate = gate;
         this.limits = limits;
@@ -33,18 +30,11 @@ public final class Couriers implements Carrier {
 
     @Override
     public void carry(EffectState.Batch batch, Reply<Receipt> reply) {
-        String name = batch.address().name();
-        boolean resolved = batch.address().kind() == Address.Kind.GROUP;
-        Route route = resolved ? recipients.routeTo(name) : null;
-        OptionalInt shards = resolved ? OptionalInt.empty() : recipients.shardsOf(name);
-        if (route != null) {
-            deliver(batch, route, reply);
-        } else if (shards.isPresent()) {
-            proposals.propose(
-                    new EffectEntry.Resolve(name, shards.getAsInt()),
-                    Replies.onDone(reply, applied -> reply.done(Receipt.NONE)));
+        Route route = addresses.routeFor(batch);
+        if (route == null) {
+            addresses.update(batch, reply);
         } else {
-            reply.failed(Replies.refused("the hosts have no such group; declare it"));
+            deliver(batch, route, reply);
         }
     }
 

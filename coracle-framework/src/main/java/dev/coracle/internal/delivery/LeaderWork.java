@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Works on a group's effects while this member leads, whenever something has changed. Thread-safe. */
 public final class LeaderWork {
     private final Activation activation;
+    private final AddressBook addresses;
     private final Lanes lanes;
     private final Alarms alarms;
     private final Proposals proposals;
@@ -22,8 +23,15 @@ public final class LeaderWork {
     private boolean catchingUp;
     private boolean activating;
 
-    public LeaderWork(Activation activation, Lanes lanes, Alarms alarms, Proposals proposals, LeaderWorker worker) {
+    public LeaderWork(
+            Activation activation,
+            AddressBook addresses,
+            Lanes lanes,
+            Alarms alarms,
+            Proposals proposals,
+            LeaderWorker worker) {
         this.activation = activation;
+        this.addresses = addresses;
         this.lanes = lanes;
         this.alarms = alarms;
         this.proposals = proposals;
@@ -58,6 +66,7 @@ public final class LeaderWork {
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
         if (activation.hasIdentity()) {
+            addresses.sweep(again);
             lanes.advance(again);
             alarms.advance(again);
         }

@@ -1,28 +1,41 @@
 package dev.coracle.internal.delivery;
 
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.request.Route;
-import java.util.OptionalInt;
+import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** The other groups of a group's host. Thread-safe. */
+/** The other groups of a group's host. The defaults are those of a single member. Thread-safe. */
 public interface Recipients {
-    /** For a single member. */
-    Recipients NONE = new Recipients() {
-        @Override
-        public OptionalInt shardsOf(String recipient) {
-            return OptionalInt.empty();
-        }
+    Recipients NONE = new Recipients() {};
 
-        @Override
-        public @Nullable Route routeTo(String group) {
-            return null;
-        }
-    };
+    /** The groups as this host knows them. */
+    default CatalogueState catalogue() {
+        return CatalogueState.EMPTY;
+    }
 
-    /** The number of shards of a set, or 0 for a single group; empty if the host knows neither. */
-    OptionalInt shardsOf(String recipient);
+    /** Replies with the groups as they are now, or fails without a majority of the hosts. */
+    default void catchUp(Reply<CatalogueState> reply) {
+        reply.done(catalogue());
+    }
 
-    /** Null if the host does not know the group. */
-    @Nullable
-    Route routeTo(String group);
+    /** Whether the hosts have the level at which groups can be deleted. */
+    default boolean mayBeDeleted() {
+        return false;
+    }
+
+    /**
+     * Whether nobody is going to declare a group that does not exist.
+     *
+     * @param type empty for the sender of a message that is being returned
+     */
+    default boolean isCreatedAtRunTime(String group, String type) {
+        return false;
+    }
+
+    /** Null if the host does not know the group yet, or no longer. */
+    default @Nullable Route routeTo(GroupRow group) {
+        return null;
+    }
 }

@@ -147,6 +147,37 @@ public sealed interface EffectEntry {
         }
     }
 
+    /** Like {@link Resolve}, and binds the recipient unless this cluster has. Needs the level of placement, like the next. */
+    record Bind(String recipient, int shards, Binding binding) implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return start(9).text(recipient)
+                    .int32(shards)
+                    .int64(binding.cluster())
+                    .int64(binding.group())
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Returns the messages to a recipient that does not exist, and forgets it, if it still has this binding.
+     *
+     * @param last for a recipient that is not resolved: later messages stay, since it may have been created for them
+     */
+    record Abandon(String recipient, Binding binding, EffectId last) implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return Item.writeId(
+                            last,
+                            start(10).text(recipient).int64(binding.cluster()).int64(binding.group()))
+                    .toByteArray();
+        }
+    }
+
+    private static Binding readBinding(ByteReader in) throws MalformedException {
+        return new Binding(in.int64("cluster"), in.int64("group"));
+    }
+
     private static ByteWriter start(int type) {
         return new ByteWriter().int8(Envelope.EFFECTS).int8(type);
     }
@@ -172,6 +203,8 @@ public sealed interface EffectEntry {
                         in.rest());
             case 7 -> new Release(in.int64("cluster"));
             case 8 -> new AcceptGap(in.text("group"));
+            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), readBinding(in));
+            case 10 -> new Abandon(in.text("recipient"), readBinding(in), Item.readId(in));
             default ->
                 throw new MalformedException(
                         "type",

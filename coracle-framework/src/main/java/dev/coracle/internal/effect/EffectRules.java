@@ -113,7 +113,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
             } else if (decoded instanceof EffectEntry.Fire) {
                 fire(entry, commands);
             } else {
-                change(entry.index(), decoded);
+                change(entry, decoded);
                 requireFittingMachine();
             }
         } catch (MalformedException e) {
@@ -123,7 +123,8 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return result;
     }
 
-    private void change(long index, EffectEntry entry) {
+    private void change(EntryInfo info, EffectEntry entry) throws MalformedException {
+        long index = info.index();
         synchronized (state) {
             Origin origin = state.origin;
             if (entry instanceof EffectEntry.Begin begin) {
@@ -135,6 +136,11 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
                 acknowledge.ids().forEach(state.outboxes::acknowledge);
             } else if (entry instanceof EffectEntry.Resolve resolve) {
                 state.outboxes.resolve(resolve.recipient(), resolve.shards());
+            } else if (entry instanceof EffectEntry.Bind bind) {
+                state.outboxes.resolve(bind.recipient(), bind.shards());
+                state.outboxes.bind(bind.recipient(), bind.binding());
+            } else if (entry instanceof EffectEntry.Abandon abandon) {
+                abandon(info, abandon);
             } else if (entry instanceof EffectEntry.Release release) {
                 state.origin = new Origin(origin.identity(), origin.group(), origin.active(), release.cluster());
             } else {
@@ -142,6 +148,23 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
                 if (outbox != null) {
                     outbox.acceptGap();
                 }
+            }
+        }
+    }
+
+    /** Each message becomes a timer, so that its return is a command of its own. A return has nobody left to take it. */
+    private void abandon(EntryInfo entry, EffectEntry.Abandon abandon) throws MalformedException {
+        String reason = state.outboxes.recipients().containsKey(abandon.recipient())
+                ? "the group was deleted, and may have applied the message before"
+                : "there is no such group; create it first";
+        int position = 0;
+        for (Item item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
+            Message message = Message.decode(item.payload());
+            if (!message.isReturn()) {
+                EffectId id = new EffectId(term, entry.index(), position++);
+                byte[] payload = Message.returnOf(message.body(), abandon.recipient(), reason, 0)
+                        .encode();
+                state.timers.put(new Item(id, millisOf(entry), Recorder.OF_RETURN + id, payload));
             }
         }
     }

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * which it never holds while the application runs. The public methods are for the leader's work, and any thread may call them.
  */
 public final class EffectState {
-    private static final int VERSION = 1;
+    private static final int FIRST_VERSION = 1;
+
+    /** Adds the bindings. It is written only if there are any. */
+    private static final int VERSION = 2;
 
     /** The estimated heap of each part, in bytes. */
     public record Sizes(long backlog, long timers, long keys) {
@@ -152,6 +155,16 @@ public final class EffectState {
                         items);
     }
 
+    /** The recipients that have been resolved. */
+    public synchronized List<String> recipients() {
+        return List.copyOf(outboxes.recipients().keySet());
+    }
+
+    /** Null if the recipient is not resolved. */
+    public synchronized @Nullable Binding bindingOf(String recipient) {
+        return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
+    }
+
     public synchronized int countDueTimers(long nowMillis, int limit) {
         return timers.countDue(nowMillis, limit);
     }
@@ -182,10 +195,11 @@ public final class EffectState {
         long mark = marks.current();
         long returnedCount = returned;
         Map<Long, EffectId> senders = new TreeMap<>(received);
+        Map<String, Binding> bindings = new TreeMap<>(outboxes.bindings);
         List<Section> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
         return target -> {
             DataOutputStream out = Pieces.writeTo(target);
-            out.writeByte(VERSION);
+            out.writeByte(bindings.isEmpty() ? FIRST_VERSION : VERSION);
             pinnedOrigin.write(out);
             out.writeLong(mark);
             out.writeLong(returnedCount);
@@ -196,6 +210,14 @@ public final class EffectState {
             }
             for (Section section : sections) {
                 section.write(out);
+            }
+            if (!bindings.isEmpty()) {
+                out.writeInt(bindings.size());
+                for (Map.Entry<String, Binding> bound : bindings.entrySet()) {
+                    out.writeUTF(bound.getKey());
+                    out.writeLong(bound.getValue().cluster());
+                    out.writeLong(bound.getValue().group());
+                }
             }
             out.close();
         };
@@ -213,7 +235,7 @@ public final class EffectState {
     void restore(InputStream source) throws IOException {
         DataInputStream in = Pieces.readFrom(source);
         int version = in.readUnsignedByte();
-        if (version != VERSION) {
+        if (version != FIRST_VERSION && version != VERSION) {
             throw new IOException(
                     "the snapshot's effects have version " + version + ", which is not known here, update this node");
         }
@@ -227,6 +249,9 @@ public final class EffectState {
         read.outboxes.read(in);
         read.timers.read(in);
         read.keys.read(in);
+        for (int left = version == VERSION ? in.readInt() : 0; left > 0; left--) {
+            read.outboxes.bindings.put(in.readUTF(), new Binding(in.readLong(), in.readLong()));
+        }
         if (in.read() >= 0) {
             throw new IOException("bytes follow the end of the snapshot's effects");
         }

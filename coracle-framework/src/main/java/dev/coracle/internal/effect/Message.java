@@ -5,6 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
  * The payload of an {@link Item} that goes to another group.
@@ -70,5 +71,12 @@ public record Message(long keyHash, int version, String type, byte[] body) {
     /** The {@link #version} of an encoded message. */
     public static int versionOf(byte[] encoded) {
         return ByteBuffer.wrap(encoded).getInt(Long.BYTES);
+    }
+
+    /** The {@link #type} of an encoded message. */
+    public static String typeOf(byte[] encoded) {
+        int offset = Long.BYTES + 2 * Integer.BYTES;
+        return new String(
+                encoded, offset, ByteBuffer.wrap(encoded).getInt(offset - Integer.BYTES), StandardCharsets.UTF_8);
     }
 }

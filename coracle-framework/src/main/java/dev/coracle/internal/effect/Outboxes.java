@@ -4,6 +4,8 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.internal.catalogue.GroupNames;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -16,6 +18,9 @@ final class Outboxes {
 
     /** The number of shards of each resolved recipient; 0 for a single group. */
     private final NavigableMap<String, Integer> shards = new TreeMap<>();
+
+    /** Invariant: only resolved recipients have one. */
+    final NavigableMap<String, Binding> bindings = new TreeMap<>();
 
     /** Invariant: the sum over all outboxes. */
     private long bytes;
@@ -81,7 +86,51 @@ final class Outboxes {
         }
     }
 
+    /** The resolved recipients, each with its number of shards. */
+    Map<String, Integer> recipients() {
+        return shards;
+    }
+
+    Binding bindingOf(String recipient) {
+        return bindings.getOrDefault(recipient, Binding.NONE);
+    }
+
+    void bind(String recipient, Binding binding) {
+        if (bindingOf(recipient).cluster() != binding.cluster()) {
+            bindings.put(recipient, binding);
+        }
+    }
+
+    /** Removes and returns the messages that an {@link EffectEntry.Abandon} covers. */
+    List<Item> abandon(String recipient, Binding expected, EffectId last) {
+        List<Item> removed = new ArrayList<>();
+        if (!bindingOf(recipient).equals(expected)) {
+            return removed;
+        }
+        bindings.remove(recipient);
+        Integer count = shards.remove(recipient);
+        List<Address> addresses = count == null
+                ? List.of(new Address(Address.Kind.UNRESOLVED, recipient))
+                : GroupNames.ofSet(recipient, count).stream()
+                        .map(Address::ofGroup)
+                        .toList();
+        for (Address address : addresses) {
+            Outbox outbox = outboxes.remove(address);
+            for (int place = 0; outbox != null && place < outbox.size(); place++) {
+                Item item = outbox.get(place);
+                bytes -= item.bytes();
+                if (count == null && item.id().isAfter(last)) {
+                    add(address, item);
+                } else {
+                    removed.add(item);
+                }
+            }
+        }
+        return removed;
+    }
+
     void dropMessages() {
+        bindings.clear();
         outboxes.keySet().removeIf(address -> address.kind() != Address.Kind.TOPIC);
         shards.clear();
         bytes = outboxes.values().stream().mapToLong(Outbox::bytes).sum();

@@ -4,13 +4,16 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.TypeSettings;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The groups that a host's application has declared, in its order. */
-public record Declarations(List<Declared> all) {
-    public static final Declarations NONE = new Declarations(List.of());
+/**
+ * What a host's application has declared, in its order.
+ *
+ * @param types those for groups that are created at run time
+ */
+public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types) {
+    public static final Declarations NONE = new Declarations(List.of(), List.of());
 
     /**
      * One group, or one set of shards.
@@ -19,11 +22,7 @@ public record Declarations(List<Declared> all) {
      */
     public record Declared(String name, TypeSettings<?, ?, ?> type, int shards) {
         public List<String> groupNames() {
-            return shards == 0
-                    ? List.of(name)
-                    : IntStream.range(0, shards)
-                            .mapToObj(index -> GroupNames.shard(name, index))
-                            .toList();
+            return GroupNames.ofSet(name, shards);
         }
     }
 
@@ -39,18 +38,35 @@ public record Declarations(List<Declared> all) {
         return with("shards", new Declared(name, type, count));
     }
 
+    public Declarations withType(TypeSettings<?, ?, ?> type) {
+        return new Declarations(
+                all,
+                Stream.<TypeSettings<?, ?, ?>>concat(types.stream(), Stream.of(type))
+                        .toList());
+    }
+
     private Declarations with(String field, Declared added) {
         GroupNames.require(field, added.name());
         if (named(added.name()) != null) {
             throw new IllegalArgumentException(field + ": \"" + added.name() + "\" is declared twice");
         }
         List<Declared> more = Stream.concat(all.stream(), Stream.of(added)).toList();
-        int groups = more.stream().mapToInt(each -> Math.max(1, each.shards())).sum();
+        int groups = count(more.stream());
+        int onEveryHost = count(more.stream().filter(each -> each.type().template().replicas == 0));
+        if (onEveryHost > CatalogueState.MAX_REPLICAS) {
+            throw new IllegalArgumentException(
+                    field + ": \"" + added.name() + "\" makes " + onEveryHost + " groups, and a host runs at most "
+                            + CatalogueState.MAX_REPLICAS + "; give their types a number of replicas");
+        }
         if (groups > CatalogueState.MAX_GROUPS) {
             throw new IllegalArgumentException(field + ": \"" + added.name() + "\" makes " + groups
-                    + " groups, and a host runs at most " + CatalogueState.MAX_GROUPS);
+                    + " groups, and a cluster has at most " + CatalogueState.MAX_GROUPS);
         }
-        return new Declarations(more);
+        return new Declarations(more, types);
+    }
+
+    private static int count(Stream<Declared> declarations) {
+        return declarations.mapToInt(each -> Math.max(1, each.shards())).sum();
     }
 
     /** The declaration of a group or of a set of shards; null if there is none. */

@@ -9,6 +9,7 @@ import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.hosted.GroupPlan;
+import dev.coracle.internal.hosted.KnownTypes;
 import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
@@ -28,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A host's declarations, checked against one machine of each. That machine serves the first start of its group. */
-final class DeclaredGroups {
+final class DeclaredGroups implements KnownTypes {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final Declarations declarations;
@@ -36,6 +37,8 @@ final class DeclaredGroups {
     private final List<Declaration> entries = new ArrayList<>();
     private final Map<String, GroupPlan> plans = new TreeMap<>();
     private final Map<String, Integer> replicas = new TreeMap<>();
+    private final Map<String, TypeSettings<?, ?, ?>> types = new TreeMap<>();
+    private final Map<String, GroupTraits> traits = new TreeMap<>();
 
     /** The settings that have each type's codecs, by the name of the type. */
     private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
@@ -50,23 +53,35 @@ final class DeclaredGroups {
         this.declarations = declarations;
         this.newReplica = newReplica;
         declarations.all().forEach(this::add);
+        declarations.types().forEach(type -> sample(type, type.name(), type.name()));
+    }
+
+    /** Creates the settings of one replica, and checks them against those of earlier types of the same name. */
+    private Settings<?, ?, ?> sample(TypeSettings<?, ?, ?> type, String declaration, String group) {
+        Settings<?, ?, ?> first = newReplica.apply(type, group);
+        if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
+            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
+                    + "\" has other codecs than an earlier type of that name; give it a name of its own");
+        }
+        if (replicas.computeIfAbsent(type.name(), name -> first.replicas) != first.replicas) {
+            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
+                    + "\" has another number of replicas than an earlier type of that name; give it a name of its own");
+        }
+        hasEffects |= first.hasEffects();
+        types.putIfAbsent(type.name(), type);
+        traits.putIfAbsent(type.name(), traitsOf(type, first));
+        return first;
+    }
+
+    private static GroupTraits traitsOf(TypeSettings<?, ?, ?> type, Settings<?, ?, ?> replica) {
+        return new GroupTraits(type.name(), replica.kind, replica.isOnDisk());
     }
 
     private void add(Declarations.Declared declared) {
         TypeSettings<?, ?, ?> type = declared.type();
         List<String> names = declared.groupNames();
-        Settings<?, ?, ?> first = newReplica.apply(type, names.get(0));
-        if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
-            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declared.name()
-                    + "\" has other codecs than an earlier type of that name; give it a name of its own");
-        }
-        if (replicas.computeIfAbsent(type.name(), name -> first.replicas) != first.replicas) {
-            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declared.name()
-                    + "\" has another number of replicas than an earlier type of that name; give it a name of its own");
-        }
-        hasEffects |= first.hasEffects();
-        entries.add(new Declaration(
-                declared.name(), declared.shards(), new GroupTraits(type.name(), first.kind, first.isOnDisk()), 0));
+        Settings<?, ?, ?> first = sample(type, declared.name(), names.get(0));
+        entries.add(new Declaration(declared.name(), declared.shards(), traitsOf(type, first), 0));
         names.forEach(name -> plans.put(name, plan(type, name)));
         AtomicReference<@Nullable Settings<?, ?, ?>> spare = new AtomicReference<>(first);
         plans.put(
@@ -90,28 +105,36 @@ final class DeclaredGroups {
         return List.copyOf(entries);
     }
 
-    /** The number of replicas of each type, by its name; 0 for one on every host. */
-    Map<String, Integer> replicas() {
+    @Override
+    public Map<String, Integer> replicas() {
         return replicas;
     }
 
-    /** Whether the commands of any type have effects. */
-    boolean hasEffects() {
+    @Override
+    public boolean hasEffects() {
         return hasEffects;
     }
 
-    /** By the name of the group. */
-    Map<String, GroupPlan> plans() {
+    @Override
+    public Map<String, GroupPlan> plans() {
         return plans;
     }
 
-    /** Plans a group that only other hosts declare; null if no declared group has its type. */
-    @Nullable
-    GroupPlan planFor(GroupRow row) {
-        for (Declarations.Declared declared : declarations.all()) {
-            if (declared.type().name().equals(row.traits().type())) {
-                return plan(declared.type(), row.name());
-            }
+    @Override
+    public @Nullable GroupTraits traitsOf(String type) {
+        return traits.get(type);
+    }
+
+    @Override
+    public boolean isRegistered(String type) {
+        return declarations.types().stream().anyMatch(each -> each.name().equals(type));
+    }
+
+    @Override
+    public @Nullable GroupPlan planFor(GroupRow row) {
+        TypeSettings<?, ?, ?> type = types.get(row.traits().type());
+        if (type != null) {
+            return plan(type, row.name());
         }
         if (missingTypes.add(row.traits().type())) {
             LOG.warn(

@@ -4,6 +4,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
+import dev.coracle.internal.admin.GroupAdmin;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.CutSender;
 import dev.coracle.internal.base.Done;
@@ -83,6 +84,7 @@ final class GroupHosting implements Hosting {
             OwnProfile profile,
             BackupSender backups,
             CutSender cuts,
+            GroupAdmin admin,
             boolean joins) {}
 
     GroupHosting(
@@ -158,6 +160,7 @@ final class GroupHosting implements Hosting {
                 settings.zone,
                 settings.leaderZone,
                 declared.replicas(),
+                declared.entries(),
                 () -> parts().replicas().own(),
                 files,
                 world.threads());
@@ -168,7 +171,7 @@ final class GroupHosting implements Hosting {
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
         ReplicaSet replicas =
-                new ReplicaSet(root.node(), factory, files, declared.plans(), declared::planFor, declared.hasEffects());
+                new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
         GroupReports reports = new GroupReports(resources.timer, world.clock());
         HostHealth health = new HostHealth(
                 root.node().id(),
@@ -191,6 +194,16 @@ final class GroupHosting implements Hosting {
                 profile,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new CutSender(replicas::cutSource, resources.timing, resources.backupWorker),
+                GroupAdmin.of(
+                        root.node().id(),
+                        placement.editor(),
+                        replicas,
+                        declared,
+                        files,
+                        resources.backupWorker,
+                        root.context().contacts(),
+                        root.context().caller(),
+                        root.context().random().nextLong()),
                 file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
     }
 
@@ -207,7 +220,10 @@ final class GroupHosting implements Hosting {
                 host.placement(),
                 world.clock());
         return new GroupBackups(
-                new PlacementCalls(others, host.placement().mover(), host.profile()),
+                new PlacementCalls(
+                        new AdminCalls(others, host.root().node().id(), host.admin(), world.clock()),
+                        host.placement().mover(),
+                        host.profile()),
                 host.root().node(),
                 catalogue,
                 host.replicas(),

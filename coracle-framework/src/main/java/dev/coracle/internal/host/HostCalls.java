@@ -7,6 +7,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosted.GroupReports;
@@ -112,7 +113,10 @@ final class HostCalls implements CallHandler {
     private void locate(List<String> names, Responder responder) {
         List<GroupLocations.Location> found = find(names);
         RaftNode node = root.get();
-        if (found.size() == names.size() || node == null) {
+        // A group that was created at run time may have been deleted since, and its name been used again.
+        if (node == null
+                || (found.size() == names.size()
+                        && found.stream().noneMatch(each -> each.row().created()))) {
             responder.answer(new GroupLocations(found, false).encode());
             return;
         }
@@ -132,7 +136,12 @@ final class HostCalls implements CallHandler {
 
     /** Whether this host has declared a group that the catalogue does not have yet. */
     private boolean awaitsRecord(String name) {
-        return replicas.slot(name) != null && catalogue.get().group(name) == null;
+        CatalogueState state = catalogue.get();
+        ReplicaSlot slot = replicas.slot(name);
+        return slot != null
+                && slot.row() == null
+                && state.group(name) == null
+                && !state.deletions().declared().contains(GroupNames.setOf(name));
     }
 
     private List<GroupLocations.Location> find(List<String> names) {

@@ -6,6 +6,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopCheck;
 import dev.coracle.World;
+import dev.coracle.internal.admin.GroupAdmin;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.CutSender;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -55,6 +57,7 @@ public final class RunningHost {
     private final ReplicaSet replicas;
     private final GroupReports reports;
     private final CutSender cuts;
+    private final GroupAdmin admin;
     private final World.Threads threads;
 
     private RunningHost(GroupHosting.Parts parts, World.Threads threads) {
@@ -64,6 +67,7 @@ public final class RunningHost {
         replicas = parts.replicas();
         reports = parts.reports();
         cuts = parts.cuts();
+        admin = parts.admin();
         this.threads = threads;
     }
 
@@ -164,6 +168,17 @@ public final class RunningHost {
         return replicas;
     }
 
+    public GroupAdmin admin() {
+        return admin;
+    }
+
+    /** Runs a request that has the request timeout. */
+    public <T> CompletableFuture<T> request(BiConsumer<Long, Reply<T>> request) {
+        Promise<T> promise = root.requests().newPromise();
+        request.accept(resources.timing.requestDeadlineNanos(), root.requests().newRequest(promise, 0));
+        return promise;
+    }
+
     /** Writes a backup of groups that may have sent each other messages. */
     public void backupAtOneMoment(CatalogueState catalogue, HostBackup head, OutputStream out)
             throws IOException, StorageException {
@@ -194,7 +209,7 @@ public final class RunningHost {
 
     /** Replies once each replica that has not stopped knows a leader. Looks ten times a tick. */
     public void awaitLeaders(long deadlineNanos, Reply<Done> reply) {
-        Optional<String> missing = replicas.slots().stream()
+        Optional<String> missing = replicas.own().stream()
                 .map(GroupReports::whyLeaderless)
                 .filter(Objects::nonNull)
                 .findFirst();
@@ -256,20 +271,8 @@ public final class RunningHost {
     }
 
     public CompletableFuture<PlacementStatus> placement() {
-        Promise<PlacementStatus> promise = root.requests().newPromise();
-        Reply<PlacementStatus> reply = root.requests().newRequest(promise, 0);
-        // A host that stops drops the tasks of its worker, but runs those of its timer.
-        CompletableFuture<Runnable> outcome = new CompletableFuture<>();
-        var unused = outcome.thenAccept(Runnable::run);
-        Consumer<Failure> fail = failure -> outcome.complete(() -> reply.failed(failure));
-        resources.timer.schedule(
-                () -> fail.accept(
-                        root.node().hasStopped()
-                                ? root.node().notRunning()
-                                : Replies.failure(Failure.Kind.TIMED_OUT, "the host has not planned in time")),
-                resources.timing.requestNanos());
-        placement.mover().status(Replies.of(status -> outcome.complete(() -> reply.done(status)), fail));
-        return promise;
+        return request((deadlineNanos, reply) ->
+                placement.mover().status(placement.editor().bounded(deadlineNanos, reply)));
     }
 
     /** Gives the number of leaders that have moved. */

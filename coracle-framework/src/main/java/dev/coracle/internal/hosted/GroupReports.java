@@ -139,9 +139,7 @@ public final class GroupReports {
                 List.of(),
                 UNKNOWN,
                 Optional.of(slot.whyNotRunning()));
-        NodeView last = slot.lastView();
-        List<Long> voters =
-                last == null ? List.of() : hostsOf(last.configuration().voters());
+        List<Long> voters = hostsOf(slot.lastVoters());
         return new ReplicaSample(report(slot, status, voters, List.of()), slot.isPlaced(), 0, List.of());
     }
 

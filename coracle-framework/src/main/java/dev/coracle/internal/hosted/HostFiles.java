@@ -2,25 +2,39 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.backup.Refounding;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.Seed;
+import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.HardState;
 import dev.coracle.wal.shared.HostStorage;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What the replicas of a host share on disk: the directory, the log, and a {@link ShapeFile} for each type. Thread-safe. */
 public final class HostFiles {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** More than the log adds to a few entries and their hard state. */
+    public static final int SLACK_BYTES = 4 << 10;
 
     private final Disk disk;
     private final DataDirectory directory;
@@ -38,12 +52,69 @@ public final class HostFiles {
         this.shapes = shapes;
     }
 
-    Stores open(long key, StateMachine<?, ?> applied, StateMachine<?, ?> machine, DiskMachine.Surroundings member)
+    /** Opens a replica's stores. With a seed, its log is made that of a recovered group first, unless it is. */
+    Stores open(
+            ReplicaRow replica,
+            @Nullable Seed seed,
+            StateMachine<?, ?> applied,
+            StateMachine<?, ?> machine,
+            DiskMachine.Surroundings member)
             throws StorageException {
-        Stores.LogOpener log = () -> storage.openLog(key);
+        long key = replica.key();
+        Stores.LogOpener log = () -> {
+            if (seed != null && seed.term() > 0 && storage.lastTerm(key) <= seed.term()) {
+                recover(replica, seed);
+            }
+            return storage.openLog(key);
+        };
         return applied instanceof DiskStateMachine<?, ?> onDisk
                 ? Stores.ofCheckpoints(onDisk, disk, storage.directoryOf(key), storage.snapshotFiles(key), log, member)
                 : Stores.ofStreams(storage.snapshots(key), machine, log);
+    }
+
+    /** Commits all that a survivor's log holds, and its becoming the only member. A crash may keep any part of that. */
+    private void recover(ReplicaRow replica, Seed seed) throws StorageException {
+        try (LogStore log = storage.openLog(replica.key())) {
+            LogStore.Recovered found = log.recover(0);
+            if (found.hardState().term() > seed.term()) {
+                // The replica has campaigned since, so all of this is durable.
+                return;
+            }
+            List<Entry> entries = Refounding.ofRecovery(replica.memberId(), seed.term(), log);
+            if (!log.makeRoom(0, entries.stream().mapToLong(Entry::encodedSize).sum() + SLACK_BYTES)) {
+                throw new StorageException("the log has no room for the recovery at present") {
+                    private static final long serialVersionUID = 1L;
+
+                    @Override
+                    public boolean isTemporary() {
+                        return true;
+                    }
+                };
+            }
+            log.append(0, new HardState(seed.term(), 0, found.lastIndex() + entries.size()), entries);
+            log.syncCommit();
+        }
+    }
+
+    /** Opens the log of a key that has none yet, for a restore. */
+    public LogStore openNewLog(long key) throws StorageException {
+        if (key <= HostStorage.ROOT || storage.keysWithFiles().contains(key)) {
+            throw new StorageException("key: " + key + " must be one that has no files");
+        }
+        return storage.openLog(key);
+    }
+
+    /** The snapshots of such a key, which also take the stream of a checkpoint. */
+    public SnapshotStore newSnapshots(long key) throws StorageException {
+        return CheckpointStore.forStreams(new Checkpoints(disk, storage.snapshotFiles(key)));
+    }
+
+    long lastTerm(long key) {
+        try {
+            return storage.lastTerm(key);
+        } catch (StorageException closed) {
+            return 0;
+        }
     }
 
     /** Records the types of the codecs. Called before the first replica starts. */
@@ -65,7 +136,7 @@ public final class HostFiles {
     }
 
     /** Deletes a replica that has stopped. */
-    void drop(long key) {
+    public void drop(long key) {
         try {
             storage.drop(key);
         } catch (StorageException e) {

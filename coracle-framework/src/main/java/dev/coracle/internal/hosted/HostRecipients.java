@@ -1,26 +1,34 @@
 package dev.coracle.internal.hosted;
 
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.delivery.Recipients;
+import dev.coracle.internal.placement.CatalogueEditor;
 import dev.coracle.internal.request.Route;
-import java.util.Map;
-import java.util.OptionalInt;
-import java.util.concurrent.ConcurrentHashMap;
+import dev.coracle.node.Reply;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The groups of a host as the recipients of each other's messages. Thread-safe. */
 final class HostRecipients implements Recipients {
-    private final Function<String, @Nullable ReplicaSlot> slots;
-    private final Function<ReplicaSlot, Route> newRoute;
-    private final Map<String, Route> routes = new ConcurrentHashMap<>();
+    private final Function<GroupRow, @Nullable Route> routes;
+    private final KnownTypes types;
+    private final CatalogueEditor editor;
+    private final BooleanSupplier mayDelete;
 
     /** The last state that the host's replicas follow. */
     private volatile CatalogueState catalogue = CatalogueState.EMPTY;
 
-    HostRecipients(Function<String, @Nullable ReplicaSlot> slots, Function<ReplicaSlot, Route> newRoute) {
-        this.slots = slots;
-        this.newRoute = newRoute;
+    HostRecipients(
+            Function<GroupRow, @Nullable Route> routes,
+            KnownTypes types,
+            CatalogueEditor editor,
+            BooleanSupplier mayDelete) {
+        this.routes = routes;
+        this.types = types;
+        this.editor = editor;
+        this.mayDelete = mayDelete;
     }
 
     void follow(CatalogueState state) {
@@ -28,14 +36,27 @@ final class HostRecipients implements Recipients {
     }
 
     @Override
-    public OptionalInt shardsOf(String recipient) {
-        CatalogueState state = catalogue;
-        return state.has(recipient) ? OptionalInt.of(state.shards().getOrDefault(recipient, 0)) : OptionalInt.empty();
+    public CatalogueState catalogue() {
+        return catalogue;
     }
 
     @Override
-    public @Nullable Route routeTo(String group) {
-        ReplicaSlot slot = slots.apply(group);
-        return slot == null ? null : routes.computeIfAbsent(group, absent -> newRoute.apply(slot));
+    public void catchUp(Reply<CatalogueState> reply) {
+        editor.catchUp(editor.timing().nanoTime() + editor.timing().electionNanos(), reply);
+    }
+
+    @Override
+    public boolean mayBeDeleted() {
+        return mayDelete.getAsBoolean();
+    }
+
+    @Override
+    public boolean isCreatedAtRunTime(String group, String type) {
+        return !types.plans().containsKey(group) && (type.isEmpty() || types.isRegistered(type));
+    }
+
+    @Override
+    public @Nullable Route routeTo(GroupRow group) {
+        return routes.apply(group);
     }
 }

@@ -42,7 +42,10 @@ final class OwnLocator extends HostLocator {
         GroupEngine<?, ?, ?> local = slot.serving();
         GroupRow row = slot.row();
         LeaderTask<?> task = attempt.task();
-        if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
+        if (slot.isDeleted()) {
+            attempt.giveUp(Replies.refused(slot.whyNotRunning()));
+            return null;
+        } else if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
             return null;
         } else if (local == null || task instanceof QueryTask<?> || task.kind() == CallKind.DELIVER) {

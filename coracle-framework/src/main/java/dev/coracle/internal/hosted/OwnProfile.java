@@ -2,6 +2,7 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.Heap;
 import dev.coracle.World;
+import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.planning.HostProfile;
 import dev.coracle.wal.WalOptions;
@@ -21,6 +22,7 @@ public record OwnProfile(
         String zone,
         String leaderZone,
         Map<String, Integer> types,
+        List<Declaration> declarations,
         Supplier<List<ReplicaSlot>> slots,
         HostFiles files,
         World.Threads threads) {
@@ -40,7 +42,7 @@ public record OwnProfile(
                 stopped.add(row.id());
             }
         }
-        return new HostProfile(id, zone, leaderZone, types, shortage(), leading, stopped);
+        return new HostProfile(id, zone, leaderZone, types, shortage(), leading, stopped, declarations);
     }
 
     private String shortage() {

@@ -163,8 +163,7 @@ public final class ReplicaFactory {
         settings.skippedEntries = host.skippedEntries.stream()
                 .filter(entry -> entry.clusterId() == row.clusterId())
                 .toList();
-        ReplicaStorage storage = new ReplicaStorage(
-                files, placed.key(), settings.applied, row.traits().type());
+        ReplicaStorage storage = new ReplicaStorage(files, row, placed, settings.applied);
         MemberResources resources =
                 new MemberResources(settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
         Lifecycle lifecycle = resources.lifecycle;
@@ -277,8 +276,9 @@ public final class ReplicaFactory {
                 newRandom().nextLong());
     }
 
-    boolean requiresEffects() {
-        return root.versions().required().covers(Version.EFFECTS);
+    /** Whether the hosts require a version. */
+    boolean requires(Version version) {
+        return root.versions().required().covers(version);
     }
 
     private SplittableRandom newRandom() {

@@ -5,6 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
@@ -12,14 +13,18 @@ import dev.coracle.internal.delivery.Recipients;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.placement.TypeSurvey;
+import dev.coracle.internal.request.Route;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
+import dev.coracle.raft.EntryId;
 import dev.coracle.wal.shared.HostStorage;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaSlot {
     private static final long RESTART_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long START_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final String name;
     private final long host;
@@ -56,6 +62,20 @@ public final class ReplicaSlot {
 
     /** Null unless somebody waits for the next start. Guarded by this. */
     private @Nullable CompletableFuture<GroupEngine<?, ?, ?>> nextStart;
+
+    /** Whether the catalogue has deleted the group. A successor of its name gets another slot. */
+    private volatile boolean deleted;
+
+    /** After the deletion: completes when the replica is down, with the voters that it knew. */
+    private final CompletableFuture<List<Long>> down = new CompletableFuture<>();
+
+    /** After the deletion: completes when its files are dropped too. */
+    private final CompletableFuture<Done> dropped = new CompletableFuture<>();
+
+    /** The host's route to the group and its client, which end with the slot. Each is created at its first use. */
+    private final AtomicReference<@Nullable Route> route = new AtomicReference<>();
+
+    private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
 
     /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
     private boolean closed;
@@ -86,13 +106,36 @@ public final class ReplicaSlot {
         }
     }
 
+    /** Stops the replica for good, and drops it. The future completes when that is done. */
+    CompletableFuture<Done> delete() {
+        deleted = true;
+        worker.execute(this::update);
+        return dropped;
+    }
+
+    CompletableFuture<List<Long>> down() {
+        return down;
+    }
+
     private void update() {
         GroupRow current = Objects.requireNonNull(row);
-        ReplicaRow wanted = current.replicaOn(host);
+        boolean ends = deleted;
+        ReplicaRow wanted = ends ? null : current.replicaOn(host);
         ReplicaRow old = placed;
-        if (old != null && (wanted == null || wanted.key() != old.key()) && !maybeDrop(old)) {
+        if (old != null && (wanted == null || wanted.memberId() != old.memberId()) && !maybeEnd(old, wanted, ends)) {
             return;
         }
+        if (ends) {
+            // The slot may not have got as far as to start a replica that has files from an earlier run.
+            Optional.ofNullable(current.replicaOn(host))
+                    .filter(last -> !last.equals(old))
+                    .ifPresent(this::drop);
+            down.complete(List.of());
+            worker.close();
+            dropped.complete(Done.DONE);
+            return;
+        }
+
         if (old == null) {
             // The refusal to create the group is outdated.
             refusal = null;
@@ -103,12 +146,20 @@ public final class ReplicaSlot {
         }
     }
 
-    /** Stops a replica that the catalogue has forgotten, and drops it if it is down. Otherwise updates again later. */
-    private boolean maybeDrop(ReplicaRow old) {
+    /**
+     * Stops a replica that the catalogue has forgotten, and drops it if it is down. Otherwise updates again later. The survivor of a
+     * recovery leaves its files to its successor.
+     */
+    private boolean maybeEnd(ReplicaRow old, @Nullable ReplicaRow successor, boolean ends) {
         StartedReplica last = started;
         if (last != null) {
-            last.lifecycle()
-                    .stop(new StopReason(StopReason.Kind.REMOVED, "its group no longer runs on this host", null));
+            String reason = ends
+                    ? "its group was deleted"
+                    : successor == null ? "its group no longer runs on this host" : "another replica takes its place";
+            last.lifecycle().stop(new StopReason(StopReason.Kind.REMOVED, reason, null));
+            if (ends && last.lifecycle().stopped().isDone()) {
+                down.complete(lastVoters());
+            }
             CompletableFuture<?> pending = last.lifecycle().stopped().isDone()
                     ? last.storage().released()
                     : last.lifecycle().stopped();
@@ -117,20 +168,30 @@ public final class ReplicaSlot {
                 return false;
             }
         }
-        synchronized (this) {
-            if (!closed) {
-                files.drop(old.key());
-            }
+        if (successor == null || successor.key() != old.key()) {
+            drop(old);
         }
         started = null;
         refusal = null;
         return true;
     }
 
+    private synchronized void drop(ReplicaRow replica) {
+        if (!closed) {
+            files.drop(replica.key());
+        }
+    }
+
     private void start(GroupRow current, ReplicaRow wanted) {
         if (plan == null) {
             refusal = TypeSurvey.MISSING_TYPE + " \"" + current.traits().type()
                     + "\". Declare the group, and start the host again; its files are kept";
+            return;
+        }
+        if (current.seedOf(wanted) != null && files.extent(wanted.key()).lastIndex() == 0) {
+            refuse(
+                    "the log from which the group was restored is gone, since this host has stopped meanwhile. Repeat the restore",
+                    null);
             return;
         }
         Settings<?, ?, ?> settings;
@@ -199,6 +260,7 @@ public final class ReplicaSlot {
     /** Starts the replica again if it has stopped. Completes with the reason why it does not run, if there is one. */
     public CompletableFuture<Optional<String>> restart() {
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
+        var unused = dropped.thenRun(() -> outcome.complete(Optional.of(whyNotRunning())));
         worker.execute(() -> restart(outcome));
         return outcome;
     }
@@ -223,6 +285,28 @@ public final class ReplicaSlot {
         }
         var unused = after(StartedReplica::restored)
                 .thenRun(() -> outcome.complete(running() == null ? Optional.of(whyNotRunning()) : Optional.empty()));
+    }
+
+    /** Completes when the replica that the last row wants here has restored its snapshot, or will not. */
+    public CompletableFuture<?> whenStarted() {
+        CompletableFuture<Done> reached = new CompletableFuture<>();
+        worker.execute(() -> awaitStart(reached));
+        return CompletableFuture.anyOf(reached, dropped);
+    }
+
+    private void awaitStart(CompletableFuture<Done> reached) {
+        ReplicaRow wanted = replicaRow();
+        StartedReplica last = started;
+        if (wanted == null || (placed != null && placed.memberId() == wanted.memberId())) {
+            var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(Done.DONE));
+        } else if (last != null
+                && last.lifecycle().stopped().isDone()
+                && !last.storage().released().isDone()) {
+            // The machine of its predecessor hangs.
+            reached.complete(Done.DONE);
+        } else {
+            worker.schedule(() -> awaitStart(reached), START_POLL_NANOS);
+        }
     }
 
     /** Completes when the rows so far have been followed, and the replica, if there is one, has reached a stage. */
@@ -273,7 +357,7 @@ public final class ReplicaSlot {
         return engine != null && engine.node().leader() == engine.node().id();
     }
 
-    boolean lacksType() {
+    public boolean lacksType() {
         return plan == null;
     }
 
@@ -290,6 +374,48 @@ public final class ReplicaSlot {
         GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
         RaftNode node = engine == null ? null : engine.node().get();
         return node == null ? null : node.view();
+    }
+
+    /** The member ids of the voters in that view. */
+    List<Long> lastVoters() {
+        NodeView view = lastView();
+        return view == null ? List.of() : view.configuration().voters();
+    }
+
+    /** What a recovery needs to know. */
+    public ReplicaFacts facts() {
+        GroupRow current = row;
+        ReplicaRow replica = replicaRow();
+        NodeView view = lastView();
+        return current == null || replica == null
+                ? ReplicaFacts.NONE
+                : new ReplicaFacts(
+                        current.clusterId(),
+                        mayBeDamaged(),
+                        view == null ? 0 : view.term(),
+                        new EntryId(files.lastTerm(replica.key()), storedLog().lastIndex()),
+                        lastVoters());
+    }
+
+    /** The host's way to the group's leader, for its own requests. */
+    Route route(Supplier<Route> newRoute) {
+        return once(route, newRoute);
+    }
+
+    /** The application's client of the group, which is created at its first use. */
+    public Object client(Supplier<Object> newClient) {
+        return once(client, newClient);
+    }
+
+    private static <T> T once(AtomicReference<@Nullable T> place, Supplier<T> factory) {
+        if (place.get() == null) {
+            place.compareAndSet(null, factory.get());
+        }
+        return Objects.requireNonNull(place.get());
+    }
+
+    public boolean isDeleted() {
+        return deleted;
     }
 
     /** Whether the replica has stopped for a reason that may lie in its files. */
@@ -317,8 +443,7 @@ public final class ReplicaSlot {
     }
 
     /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
-    @Nullable
-    String whyStopped() {
+    public @Nullable String whyStopped() {
         StartedReplica last = started;
         StopReason reason = last == null ? null : last.lifecycle().stopReason();
         return reason == null ? refusal : reason.text();
@@ -326,6 +451,9 @@ public final class ReplicaSlot {
 
     /** Why there is no {@link #running} replica, as a sentence that names the group. */
     public String whyNotRunning() {
+        if (deleted) {
+            return GroupNames.deleted(name);
+        }
         String stopped = whyStopped();
         if (stopped != null) {
             return "the replica of \"" + name + "\" on this host has stopped: " + stopped;

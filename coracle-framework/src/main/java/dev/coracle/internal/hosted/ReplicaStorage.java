@@ -2,6 +2,8 @@ package dev.coracle.internal.hosted;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.base.Done;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
@@ -11,22 +13,22 @@ import java.util.concurrent.CompletableFuture;
 /** The storage of one start of a hosted replica. The catalogue records its membership, so it keeps no facts of its own. */
 final class ReplicaStorage implements GroupStorage {
     private final HostFiles host;
-    private final long key;
+    private final GroupRow row;
+    private final ReplicaRow replica;
     private final StateMachine<?, ?> applied;
-    private final String type;
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(Done.DONE);
 
-    ReplicaStorage(HostFiles host, long key, StateMachine<?, ?> applied, String type) {
+    ReplicaStorage(HostFiles host, GroupRow row, ReplicaRow replica, StateMachine<?, ?> applied) {
         this.host = host;
-        this.key = key;
+        this.row = row;
+        this.replica = replica;
         this.applied = applied;
-        this.type = type;
     }
 
     @Override
     public Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException {
-        return host.open(key, applied, machine, member);
+        return host.open(replica, row.seedOf(replica), applied, machine, member);
     }
 
     @Override
@@ -46,7 +48,7 @@ final class ReplicaStorage implements GroupStorage {
 
     @Override
     public void onUndecodableData() {
-        host.onUndecodableData(type);
+        host.onUndecodableData(row.traits().type());
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.coracle.Usage;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.delivery.Activation;
+import dev.coracle.internal.delivery.AddressBook;
 import dev.coracle.internal.delivery.Admission;
 import dev.coracle.internal.delivery.Alarms;
 import dev.coracle.internal.delivery.ClockCheck;
@@ -58,15 +59,16 @@ public final class GroupEffects implements AutoCloseable {
 
         Activation activation =
                 new Activation(rules, settings, identity, proposals, resources.timer, gate, context.versions());
+        AddressBook addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
         Lanes lanes = new Lanes(
                 state,
                 new Publishers(settings, resources.threads::publishers, identity.clusterId()),
-                new Couriers(context.recipients(), proposals, gate, limits),
+                new Couriers(addresses, proposals, gate, limits),
                 proposals,
                 worker,
                 resources.log);
         work = new LeaderWork(
-                activation, lanes, new Alarms(state, limits, pacer, proposals, worker), proposals, worker);
+                activation, addresses, lanes, new Alarms(state, limits, pacer, proposals, worker), proposals, worker);
         report = new EffectReport(state, limits, lanes, proposals, identity.clusterId());
         clocks = new ClockCheck(state, proposals, view::members, context.caller(), worker);
         admission = new Admission(
@@ -96,6 +98,11 @@ public final class GroupEffects implements AutoCloseable {
 
     List<Usage> usage() {
         return limits.usage();
+    }
+
+    /** Called when another group has been deleted, which may be a recipient. */
+    public void onDeletion() {
+        work.wake();
     }
 
     public EffectsStatus status() {

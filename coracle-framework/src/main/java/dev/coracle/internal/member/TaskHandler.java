@@ -6,6 +6,7 @@ import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.command.CloseSessionTask;
 import dev.coracle.internal.command.KeyedProposeTask;
 import dev.coracle.internal.command.OpenSessionTask;
@@ -194,6 +195,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.REMOVE -> RemoveTask.read(in);
             case CallKind.REMOVE_LOST -> RemoveLostTask.read(in);
             case CallKind.LEAVE_JOINT -> new LeaveJointTask();
+            case CallKind.AWAIT_LEADER -> new AwaitLeaderTask();
             case CallKind.TRANSFER -> TransferTask.read(in);
             case CallKind.CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
             case CallKind.CHANGE_ROLES -> RoleChangeTask.read(in);

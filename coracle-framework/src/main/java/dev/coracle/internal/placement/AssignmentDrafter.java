@@ -27,30 +27,35 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
     }
 
     private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, Survey answers) {
-        List<Long> silent = answers.members().stream()
-                .filter(host -> !answers.answers(host))
-                .toList();
+        List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
             // The cluster's level can only rise with all of them.
             return new Draft(
                     null,
                     Map.of(),
                     "the first group with a number of replicas needs all hosts, and these do not answer or run an older Coracle: "
-                            + silent);
+                            + silent,
+                    false);
         }
         Planner planner = new Planner(state, answers, Set.of());
         List<Declaration> possible = new ArrayList<>();
         Map<String, Arrangement> arrangements = new TreeMap<>();
         Map<String, List<Long>> lacking = new TreeMap<>();
         String reason = "";
+        boolean needsHosts = false;
         for (Declaration declared : missing.declarations()) {
             String type = declared.traits().type();
             List<Long> without = state.hosts().stream()
                     .filter(host -> answers.lacks(host, type))
                     .toList();
             if (planner.takers(type).size() > state.hosts().size() / 2) {
-                possible.add(declared);
-                arrangements.putAll(planner.place(declared, Objects.requireNonNull(replicas.get(type))));
+                try {
+                    arrangements.putAll(planner.place(declared, Objects.requireNonNull(replicas.get(type))));
+                    possible.add(declared);
+                } catch (IllegalArgumentException full) {
+                    reason = full.getMessage() + ". Add hosts";
+                    needsHosts = true;
+                }
             } else if (without.isEmpty()) {
                 reason = "too few hosts can take \"" + declared.name() + "\": " + planner.refusals(type, List.of());
             } else {
@@ -59,6 +64,6 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
         }
         CatalogueCommand command =
                 new CatalogueCommand.Place(new CatalogueCommand.Declare(possible, missing.seed()), arrangements);
-        return new Draft(possible.isEmpty() ? null : command, lacking, reason);
+        return new Draft(possible.isEmpty() ? null : command, lacking, reason, needsHosts);
     }
 }

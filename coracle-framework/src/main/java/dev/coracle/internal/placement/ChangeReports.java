@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
 import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.ProposeTask;
@@ -19,7 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Tells the catalogue which replicas their groups have removed, and which moves are complete. One command at a time carries the reports of all groups. */
+/** Tells the catalogue which replicas their groups have removed, which moves are complete, and which replicas of deleted groups have stopped. One command at a time carries the reports of all groups. */
 final class ChangeReports {
     private final Route root;
     private final World.Worker worker;
@@ -29,6 +30,7 @@ final class ChangeReports {
     // sending.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
+    private final Set<Dropped.Report> drops = new LinkedHashSet<>();
 
     private boolean sending;
 
@@ -61,12 +63,24 @@ final class ChangeReports {
         });
     }
 
+    /** Thread-safe. */
+    void add(Dropped.Report drop) {
+        worker.execute(() -> {
+            drops.add(drop);
+            if (!sending) {
+                sendNext();
+            }
+        });
+    }
+
     private void sendNext() {
-        sending = !keys.isEmpty() || !reports.isEmpty();
+        sending = !keys.isEmpty() || !reports.isEmpty() || !drops.isEmpty();
         if (!keys.isEmpty()) {
             send(keys, CatalogueCommand.Forget::new);
         } else if (!reports.isEmpty()) {
             send(reports, Settle::new);
+        } else if (!drops.isEmpty()) {
+            send(drops, Dropped::new);
         }
     }
 

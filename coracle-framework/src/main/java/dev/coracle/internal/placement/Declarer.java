@@ -3,18 +3,17 @@ package dev.coracle.internal.placement;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes a host's declarations until its catalogue has them, or contradicts them. Each waits until a majority of the hosts has
@@ -31,7 +30,7 @@ final class Declarer {
     private final Timing timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
-    /** Completes when all groups that are still missing wait for other hosts to get their types. */
+    /** Completes when all groups that are still missing wait for further hosts, or for other hosts to get their types. */
     private final CompletableFuture<Done> blocked = new CompletableFuture<>();
 
     private CatalogueState state = CatalogueState.EMPTY;
@@ -101,7 +100,7 @@ final class Declarer {
 
     private List<Declaration> missing() {
         return command.declarations().stream()
-                .filter(declared -> !state.has(declared.name()))
+                .filter(declared -> state.awaitsDeclaration(declared.name()))
                 .toList();
     }
 
@@ -124,23 +123,33 @@ final class Declarer {
         lacking = draft.lacking();
         CatalogueCommand possible = draft.command();
         if (possible != null) {
-            var unused = commands.propose(possible, commands.timeout())
-                    .whenComplete((result, error) -> worker.execute(() -> onResult(result, error)));
-        } else if (draft.lacking().isEmpty()) {
-            reason = draft.reason();
-            endRound(1);
+            commands.proposeOwn(
+                    possible,
+                    Replies.of(
+                            result -> worker.execute(() -> onResult(result)),
+                            failure -> worker.execute(() -> retry(failure.text()))));
+        } else if (draft.lacking().isEmpty() && !draft.needsHosts()) {
+            retry(draft.reason());
         } else {
+            reason = draft.reason();
             blocked.complete(Done.DONE);
             endRound(pause);
             pause = Math.min(MAX_PAUSE, 2 * pause);
         }
     }
 
-    private void onResult(@Nullable String result, @Nullable Throwable error) {
-        if (error == null && !Catalogue.ACCEPTED.equals(result)) {
+    private void onResult(String result) {
+        if (!Catalogue.ACCEPTED.equals(result)) {
             outcome.complete(result);
         }
-        reason = error == null ? "this host is catching up with the root group" : Calls.text(error);
+        boolean reserved = missing().stream()
+                .anyMatch(
+                        declared -> !state.deletions().awaited(declared.name()).isEmpty());
+        retry(reserved ? "a deleted group still has one of the names" : "this host is catching up with the root group");
+    }
+
+    private void retry(String why) {
+        reason = why;
         endRound(1);
     }
 

@@ -11,7 +11,7 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** The rules of the leader of a hosted group: the catalogue alone names its members, and the root group knows their addresses. */
-record HostedRules(Catalogue catalogue, String group) implements LeaderRules {
+record HostedRules(Catalogue catalogue, String group, long clusterId) implements LeaderRules {
     private static final String NO_JOINERS =
             "the members of a hosted group follow its hosts; let a host join their cluster instead";
 
@@ -25,6 +25,7 @@ record HostedRules(Catalogue catalogue, String group) implements LeaderRules {
     public @Nullable String additionRefusal(long id, String address, Membership members) {
         GroupRow row = catalogue.state().group(group);
         return row != null
+                        && row.clusterId() == clusterId
                         && row.staying().contains(id)
                         && members.configuration().contains(id)
                 ? null

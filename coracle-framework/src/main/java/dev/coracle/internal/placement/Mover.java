@@ -3,11 +3,11 @@ package dev.coracle.internal.placement;
 import dev.coracle.PlacementStatus;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
@@ -18,14 +18,13 @@ import dev.coracle.internal.planning.Plan;
 import dev.coracle.internal.planning.Planner;
 import dev.coracle.internal.planning.Survey;
 import dev.coracle.internal.settings.Timing;
-import dev.coracle.node.RaftNode;
+import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -50,6 +49,8 @@ public final class Mover {
     private final NodeSlot root;
     private final CommandSender<CatalogueCommand, String> commands;
     private final HostSurvey survey;
+    private final CatalogueEditor editor;
+    private final Supplier<Membership> hosts;
     private final World.Worker worker;
     private final Timing timing;
 
@@ -75,6 +76,8 @@ public final class Mover {
             NodeSlot root,
             CommandSender<CatalogueCommand, String> commands,
             HostSurvey survey,
+            CatalogueEditor editor,
+            Supplier<Membership> hosts,
             World.Worker worker,
             Timing timing,
             boolean hasWishes) {
@@ -82,6 +85,8 @@ public final class Mover {
         this.root = root;
         this.commands = commands;
         this.survey = survey;
+        this.editor = editor;
+        this.hosts = hosts;
         this.worker = worker;
         this.timing = timing;
         this.hasWishes = hasWishes;
@@ -91,13 +96,23 @@ public final class Mover {
         return warnings;
     }
 
-    /** Called when the catalogue may have changed. A cluster without assignments or wishes for them does nothing. */
-    void check() {
-        if (!started && (hasWishes || catalogue.get().hasAssignments())) {
+    /**
+     * Called with each state of the catalogue. A cluster without assignments, wishes for them or deletions does nothing.
+     *
+     * @param isUrgent false if groups were merely created or deleted, which can wait for the next regular round
+     */
+    void onState(CatalogueState state, boolean isUrgent) {
+        if (!started && (hasWishes || state.hasAssignments() || state.deleted() > 0)) {
             started = true;
             // Hosts come and go without a change of the catalogue.
             worker.repeat(this::check, timing.electionNanos());
         }
+        if (isUrgent) {
+            check();
+        }
+    }
+
+    private void check() {
         if (busy) {
             outdated = true;
         } else if (started && root.leader() == root.id()) {
@@ -133,12 +148,26 @@ public final class Mover {
                         obstacles.size() - 1
                                 + " more obstacles keep groups from their hosts; `cluster placement` lists them");
         List<Rearrange.Step> steps = overview.plan().due();
-        if (steps.isEmpty() || overview.state().paused()) {
+        List<Dropped.Report> orphans = orphans(overview.state());
+        if (!orphans.isEmpty()) {
+            commands.proposeOwn(new Dropped(orphans), Replies.of(result -> endRound(), failure -> endRound()));
+        } else if (steps.isEmpty() || overview.state().paused()) {
             endRound();
         } else {
             // The next round plans again whatever the outcome.
             commands.proposeOwn(new Rearrange(steps), Replies.of(result -> endRound(), failure -> endRound()));
         }
+    }
+
+    /** The replicas of deleted groups whose hosts were removed, and so will never report them. */
+    private List<Dropped.Report> orphans(CatalogueState state) {
+        Set<Long> members = hosts.get().table().members().keySet();
+        return state.deletions().pending().values().stream()
+                .flatMap(deletion -> deletion.awaited().stream()
+                        .filter(host -> !members.contains(host))
+                        .map(host -> new Dropped.Report(
+                                deletion.row().name(), deletion.row().id(), host, 0)))
+                .toList();
     }
 
     /** The pause lets the changes of several groups share a round. Thread-safe. */
@@ -190,52 +219,34 @@ public final class Mover {
 
     /** Replies also without a majority of the hosts, and then says so. */
     public void status(Reply<PlacementStatus> reply) {
-        survey(reply, (answers, doubts) -> reply.done(overview(answers).status(doubts)));
+        Consumer<List<String>> ask = doubts ->
+                editor.survey(reply, answers -> reply.done(overview(answers).status(doubts)));
+        editor.catchUp(
+                timing.nanoTime() + timing.requestNanos() / 4,
+                Replies.of(
+                        state -> ask.accept(List.of()),
+                        failure -> worker.execute(() -> ask.accept(List.of(failure.text()
+                                + ", so its list of groups may be out of date, and nothing can move")))));
     }
 
     /** Replies once the move has begun. */
     public void move(String group, long from, long to, Reply<Done> reply) {
-        survey(reply, (answers, doubts) -> {
-            CatalogueState state = catalogue.get();
-            GroupRow row = state.group(group);
-            if (!doubts.isEmpty()) {
-                reply.failed(Replies.refused(doubts.get(0)));
-            } else if (row == null) {
-                reply.failed(Replies.refused(
-                        "there is no such group; the name of a shard ends with its number, as in carts/0"));
-            } else {
-                propose(new Rearrange(List.of(planner(state, answers).move(row, from, to))), reply);
-            }
-        });
+        editor.catchUp(
+                timing.nanoTime() + timing.requestNanos() / 4,
+                Replies.onDone(
+                        reply,
+                        current -> editor.survey(reply, answers -> {
+                            CatalogueState state = catalogue.get();
+                            propose(
+                                    new Rearrange(
+                                            List.of(planner(state, answers).move(state.require(group), from, to))),
+                                    reply);
+                        })));
     }
 
     /** Stops or resumes the planning of moves. */
     public void setPaused(boolean paused, Reply<Done> reply) {
         propose(new CatalogueCommand.Pause(paused), reply);
-    }
-
-    /** Catches up with the root group first. If that fails, {@code next} gets the reason. */
-    private void survey(Reply<?> reply, BiConsumer<Survey, List<String>> next) {
-        RaftNode node = root.get();
-        if (node == null || root.hasStopped()) {
-            reply.failed(root.notRunning());
-            return;
-        }
-        Consumer<List<String>> ask = doubts -> worker.execute(() -> survey.ask(answers -> {
-            try {
-                next.accept(answers, doubts);
-            } catch (RuntimeException impossible) {
-                reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
-            }
-        }));
-        node.read(
-                timing.nanoTime() + timing.requestNanos() / 4,
-                Replies.of(
-                        index -> ask.accept(List.of()),
-                        failure -> ask.accept(
-                                List.of(
-                                        Ids.nameOf(root.id())
-                                                + " reaches no majority of the hosts, so its list of groups may be out of date, and nothing can move"))));
     }
 
     private void propose(CatalogueCommand command, Reply<Done> reply) {

@@ -38,6 +38,7 @@ public final class Placement {
     private final TypeSurvey types;
     private final AssignmentDrafter assignments;
     private final Mover mover;
+    private final CatalogueEditor editor;
     private final GroupContext context;
     private final Supplier<Membership> hosts;
     private final Succession succession;
@@ -77,8 +78,18 @@ public final class Placement {
         HostSurvey survey = new HostSurvey(
                 id, profile, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
         assignments = new AssignmentDrafter(survey, replicas);
+        editor = new CatalogueEditor(
+                catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
         mover = new Mover(
-                catalogue::state, this.root, commands, survey, resources.worker, resources.timing, !replicas.isEmpty());
+                catalogue::state,
+                this.root,
+                commands,
+                survey,
+                editor,
+                hosts,
+                resources.worker,
+                resources.timing,
+                !replicas.isEmpty());
         succession = new Succession(
                 id,
                 root.settings().replaces,
@@ -97,14 +108,31 @@ public final class Placement {
      */
     public void start(Consumer<CatalogueState> host) {
         new CatalogueFeed(catalogue, resources.worker, current -> {
+                    boolean isUrgent = state == null || concernsMoves(state, current);
                     state = current;
                     host.accept(current);
                     protocols.forEach(this::update);
                     declarers.forEach(declarer -> declarer.onState(current));
-                    mover.check();
+                    mover.onState(current, isUrgent);
                 })
                 .start(Objects.requireNonNull(root.get()), resources.timing.clock());
         resources.worker.execute(succession::watch);
+    }
+
+    private static boolean concernsMoves(CatalogueState before, CatalogueState after) {
+        return !before.hosts().equals(after.hosts())
+                || before.paused() != after.paused()
+                || after.groups().changedSince(before.groups()).stream()
+                        .anyMatch(name -> before.group(name) != null && after.group(name) != null);
+    }
+
+    public CatalogueEditor editor() {
+        return editor;
+    }
+
+    /** Tells the catalogue that this host's replica of a deleted group has stopped for good. */
+    public void report(CatalogueCommand.Dropped.Report drop) {
+        reports.add(drop);
     }
 
     public CatalogueState catalogue() {
@@ -122,7 +150,7 @@ public final class Placement {
 
     private void update(HostedMembership protocol) {
         GroupRow row = state == null ? null : state.group(protocol.row().name());
-        if (row != null) {
+        if (row != null && row.clusterId() == protocol.row().clusterId()) {
             protocol.onRow(row);
         }
     }
@@ -199,7 +227,7 @@ public final class Placement {
 
     /** The rules of a hosted group's leader. */
     public LeaderRules rules(GroupRow row) {
-        return new HostedRules(catalogue, row.name());
+        return new HostedRules(catalogue, row.name(), row.clusterId());
     }
 
     /** Creates a replica's protocol, which follows the catalogue until the replica stops. */

@@ -84,7 +84,8 @@ public final class TypeSurvey implements Drafter {
         return new Draft(
                 possible.isEmpty() ? null : new CatalogueCommand.Declare(possible, missing.seed()),
                 lacking,
-                "too few hosts answer");
+                "too few hosts answer",
+                false);
     }
 
     /**

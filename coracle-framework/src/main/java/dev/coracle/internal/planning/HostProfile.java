@@ -3,6 +3,8 @@ package dev.coracle.internal.planning;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.Declaration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -17,6 +19,7 @@ import java.util.TreeSet;
  * @param shortage why it has no room for a further replica; empty if it has
  * @param leading the ids of the groups that it leads
  * @param stopped the ids of the groups whose replicas have stopped there
+ * @param declarations those of its builder
  */
 public record HostProfile(
         long id,
@@ -25,13 +28,15 @@ public record HostProfile(
         Map<String, Integer> types,
         String shortage,
         Set<Long> leading,
-        Set<Long> stopped) {
+        Set<Long> stopped,
+        List<Declaration> declarations) {
     public byte[] encode() {
         ByteWriter out = new ByteWriter().int64(id).text(zone).text(leaderZone).int32(types.size());
         new TreeMap<>(types).forEach((type, replicas) -> out.text(type).int32(replicas));
         return out.text(shortage)
                 .ids(new TreeSet<>(leading))
                 .ids(new TreeSet<>(stopped))
+                .list(declarations, Declaration::write)
                 .toByteArray();
     }
 
@@ -44,13 +49,18 @@ public record HostProfile(
         for (int i = in.count("types", 2 * Integer.BYTES); i > 0; i--) {
             types.put(in.text("type"), in.int32("replicas"));
         }
-        return new HostProfile(
-                id,
-                zone,
-                leaderZone,
-                types,
-                in.text("shortage"),
-                Set.copyOf(in.ids("leading")),
-                Set.copyOf(in.ids("stopped")));
+        try {
+            return new HostProfile(
+                    id,
+                    zone,
+                    leaderZone,
+                    types,
+                    in.text("shortage"),
+                    Set.copyOf(in.ids("leading")),
+                    Set.copyOf(in.ids("stopped")),
+                    in.list("declarations", Declaration::read));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException("declarations", String.valueOf(e.getMessage()));
+        }
     }
 }

@@ -1,49 +1,49 @@
 package dev.coracle.internal.planning;
 
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.Census;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /** Counts the replicas and the leaders that each host will have, and ranks hosts by them and by their zones. */
 final class Loads {
-    private record OfType(long host, String type) {}
 
     private final Survey survey;
     private final String leaderZone;
-    private final Map<OfType, Integer> ofTypes = new HashMap<>();
+    private final Map<Census.Share, Integer> ofTypes;
     private final Map<Long, Integer> totals = new HashMap<>();
-    private final Map<Long, Integer> leaders = new HashMap<>();
+    private final Map<Long, Integer> leaders;
+    private final Map<Long, Integer> leaving;
 
     Loads(CatalogueState state, Survey survey) {
         this.survey = survey;
         leaderZone = survey.agreedLeaderZone(state.hosts()).orElse("");
-        for (GroupRow row : state.groups().values()) {
-            add(row.traits().type(), row.hosts(false), leaderOf(row), 1);
-        }
+        Census census = state.groups().census();
+        ofTypes = new HashMap<>(census.staying());
+        leaders = new HashMap<>(census.leaders());
+        leaving = new HashMap<>(census.replicas());
+        ofTypes.forEach((share, count) -> totals.merge(share.host(), count, Integer::sum));
+        leaving.replaceAll((host, all) -> all - replicas(host));
     }
 
-    /** The host that should lead a group; 0 if all its replicas leave. */
-    static long leaderOf(GroupRow row) {
-        List<Long> order = row.leaderOrder();
-        return order.isEmpty() ? 0 : ReplicaRow.hostOf(order.get(0));
+    /** Whether a host runs as many replicas as it may, including those that are leaving. */
+    boolean isFull(long host) {
+        return replicas(host) + leaving.getOrDefault(host, 0) >= CatalogueState.MAX_REPLICAS;
     }
 
     /** Adds a group's replicas and its leader, or with a count of -1 takes them away. */
     void add(String type, Collection<Long> hosts, long leader, int count) {
         for (long host : hosts) {
-            ofTypes.merge(new OfType(host, type), count, Integer::sum);
+            ofTypes.merge(new Census.Share(host, type), count, Integer::sum);
             totals.merge(host, count, Integer::sum);
         }
         leaders.merge(leader, count, Integer::sum);
     }
 
     int replicas(long host, String type) {
-        return ofTypes.getOrDefault(new OfType(host, type), 0);
+        return ofTypes.getOrDefault(new Census.Share(host, type), 0);
     }
 
     int replicas(long host) {

@@ -6,7 +6,6 @@ import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -42,9 +41,9 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
         }
         for (GroupRow row : state.groups().values()) {
             String trouble = troubleOfMove(row, survey);
-            if (row.assignment() != null && hostsOf(row).stream().noneMatch(survey::answers)) {
-                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + hostsOf(row)
-                        + (hostsOf(row).stream().anyMatch(survey.members()::contains)
+            if (row.assignment() != null && row.hosts().stream().noneMatch(survey::answers)) {
+                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + row.hosts()
+                        + (row.hosts().stream().anyMatch(survey.members()::contains)
                                 ? ". Start them"
                                 : ", and were removed. Only a backup has its state"));
             } else if (trouble != null) {
@@ -58,6 +57,11 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
                 .filter(state.hosts()::contains)
                 .forEach(host -> obstacles.add("a move to " + Ids.nameOf(host)
                         + " has failed, and is tried again later; see that host's log"));
+        state.deletions().pending().forEach((name, deletion) -> {
+            if (deletion.awaited().stream().noneMatch(survey::answers)) {
+                obstacles.add(deletion.describe());
+            }
+        });
         obstacles.addAll(plan.obstacles());
         return obstacles;
     }
@@ -82,7 +86,7 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
         return new PlacementStatus.Host(
                 id,
                 survey.zoneOf(id),
-                state.groupsOn(id).size(),
+                state.groups().census().replicasOn(id),
                 profile == null ? 0 : profile.leading().size(),
                 problem);
     }
@@ -90,11 +94,7 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
     private PlacementStatus.Group group(GroupRow row) {
         Assignment assignment = row.assignment();
         return new PlacementStatus.Group(
-                row.name(), assignment == null ? 0 : assignment.replicas(), hostsOf(row), survey.leaderOf(row));
-    }
-
-    private static List<Long> hostsOf(GroupRow row) {
-        return row.replicas().stream().map(ReplicaRow::host).toList();
+                row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));
     }
 
     /** Leaves out the steps that change no hosts. */
@@ -107,7 +107,7 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
     }
 
     private static PlacementStatus.Move move(Rearrange.Step step) {
-        List<Long> from = new ArrayList<>(hostsOf(step.expected()));
+        List<Long> from = new ArrayList<>(step.expected().hosts());
         from.removeAll(step.arrangement().hosts());
         return new PlacementStatus.Move(
                 step.expected().name(), from, step.arrangement().assignment().target());

@@ -70,6 +70,9 @@ public final class Planner {
             return Ids.nameOf(host) + " is none of the hosts that vote, which are " + state.hosts();
         }
         String refusal = survey.refusal(host, type);
+        if (refusal == null && loads.isFull(host)) {
+            return Ids.nameOf(host) + " has no room: it runs " + CatalogueState.MAX_REPLICAS + " replicas";
+        }
         return refusal == null && avoided.contains(host)
                 ? "a recent move to " + Ids.nameOf(host) + " has failed"
                 : refusal;
@@ -85,14 +88,54 @@ public final class Planner {
         return reasons.isEmpty() ? "there is no further host that votes; add one" : reasons;
     }
 
-    /** Chooses the hosts of new groups. They get fewer replicas if there are fewer {@link #takers}, but there must be one. */
+    /**
+     * Chooses the hosts of new groups. They get fewer replicas if there are fewer {@link #takers}.
+     *
+     * @throws IllegalArgumentException if there is none, or they become full meanwhile
+     */
     public Map<String, Arrangement> place(Declaration declared, int replicas) {
-        String type = declared.traits().type();
+        return place(
+                declared.groupNames(),
+                declared.traits().type(),
+                replicas,
+                takers(declared.traits().type()).size());
+    }
+
+    /**
+     * Chooses the hosts of a group that is created or restored at run time. Only hosts that are silent may be missing, and only a
+     * minority. The group grows when they return.
+     *
+     * @param replicas 0 for one on every voter; the result then has only the hosts that run it at once
+     * @throws IllegalArgumentException if too few hosts can take it
+     */
+    public Arrangement placeNow(String group, String type, int replicas) {
+        int wanted = replicas == 0
+                ? state.hosts().size()
+                : Math.min(replicas, state.hosts().size());
+        int silent = (int)
+                state.hosts().stream().filter(host -> !survey.answers(host)).count();
+        int needed = replicas == 0 ? wanted / 2 + 1 : Math.max(wanted / 2 + 1, wanted - silent);
+        if (takers(type).size() < needed
+                || (replicas == 0 && state.hosts().stream().anyMatch(loads::isFull))) {
+            throw tooFewHosts(group, type);
+        }
+        int count = replicas == 0 ? Math.min(wanted, CatalogueState.MAX_HOSTS) : replicas;
+        return Objects.requireNonNull(place(List.of(group), type, count, needed).get(group));
+    }
+
+    private IllegalArgumentException tooFewHosts(String group, String type) {
+        return new IllegalArgumentException("too few hosts can take \"" + group + "\": " + refusals(type, List.of()));
+    }
+
+    private Map<String, Arrangement> place(List<String> groups, String type, int replicas, int needed) {
         Map<String, Arrangement> arrangements = new LinkedHashMap<>();
-        for (String name : declared.groupNames()) {
+        for (String name : groups) {
             List<Long> hosts = new ArrayList<>();
             for (int i = 0; i < replicas; i++) {
                 bestAddition(hosts, type, replicas).ifPresent(hosts::add);
+            }
+            if (hosts.isEmpty() || hosts.size() < Math.min(replicas, needed)) {
+                throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
             loads.add(type, hosts, leader, 1);
@@ -310,7 +353,7 @@ public final class Planner {
         }
         List<GroupRow> rows = movable.values().stream().flatMap(List::stream).toList();
         for (GroupRow row : rows) {
-            long current = Loads.leaderOf(row);
+            long current = row.leaderHost();
             long best = loads.bestLeader(row.hosts(false));
             if (loads.isOutsideLeaderZone(current) != loads.isOutsideLeaderZone(best)
                     || loads.leaders(current) - loads.leaders(best) >= 2) {
@@ -333,12 +376,12 @@ public final class Planner {
                 long next = host;
                 for (GroupRow row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
                     add(row, row.hosts(false), replicasOf(row), 0, next);
-                    next = Loads.leaderOf(row);
+                    next = row.leaderHost();
                 }
                 return;
             }
             for (GroupRow row : rows) {
-                for (long other : Loads.leaderOf(row) == host ? row.hosts(false) : List.<Long>of()) {
+                for (long other : row.leaderHost() == host ? row.hosts(false) : List.<Long>of()) {
                     if (other != first
                             && loads.isOutsideLeaderZone(other) == loads.isOutsideLeaderZone(first)
                             && reachedBy.putIfAbsent(other, row) == null) {
@@ -357,7 +400,7 @@ public final class Planner {
 
     /** Adds a step unless the group is arranged so already, or would have no host. Returns whether it has. */
     private boolean add(GroupRow row, List<Long> hosts, int replicas, long target) {
-        long leader = Loads.leaderOf(row);
+        long leader = row.leaderHost();
         return !hosts.isEmpty()
                 && add(row, hosts, replicas, target, hosts.contains(leader) ? leader : loads.bestLeader(hosts));
     }
@@ -375,7 +418,7 @@ public final class Planner {
         if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
             return false;
         }
-        loads.add(row.traits().type(), row.hosts(false), Loads.leaderOf(row), -1);
+        loads.add(row.traits().type(), row.hosts(false), row.leaderHost(), -1);
         loads.add(row.traits().type(), hosts, leader, 1);
         return steps.add(new Rearrange.Step(row, next));
     }

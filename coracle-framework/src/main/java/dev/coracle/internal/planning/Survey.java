@@ -2,11 +2,14 @@ package dev.coracle.internal.planning;
 
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +61,20 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
             return Ids.nameOf(host) + " has no type \"" + type + "\"";
         }
         return profile.shortage().isEmpty() ? null : Ids.nameOf(host) + " has no room: " + profile.shortage();
+    }
+
+    /** The hosts that declare a name, each with its declaration. */
+    public SortedMap<Long, Declaration> declarers(String name) {
+        SortedMap<Long, Declaration> found = new TreeMap<>();
+        profiles.forEach((host, profile) -> profile.declarations().stream()
+                .filter(declared -> declared.name().equals(name))
+                .forEach(declared -> found.put(host, declared)));
+        return found;
+    }
+
+    /** The members that do not answer. */
+    public List<Long> silent() {
+        return members.stream().filter(host -> !answers(host)).toList();
     }
 
     /** The number of replicas that all hosts with a type want. Empty unless all hosts answer, and agree on a number. */

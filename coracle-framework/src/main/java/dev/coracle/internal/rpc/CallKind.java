@@ -128,6 +128,27 @@ public final class CallKind {
     /** Pauses or resumes the planning of moves. The reply is empty. */
     public static final int PAUSE_MOVES = 93;
 
+    /** Creates a group, and replies when it takes commands. The reply is empty. */
+    public static final int CREATE_GROUP = 94;
+
+    /** Deletes a group or a set of shards, and returns whether there was one. */
+    public static final int DELETE_GROUP = 95;
+
+    /** Has the receiver's stopped replica of a group replaced by a fresh copy. The reply is empty. */
+    public static final int REPAIR_REPLICA = 96;
+
+    /** Plans or performs the recovery of a group, and returns a {@code GroupRecovery}. */
+    public static final int RECOVER_GROUP = 97;
+
+    /** Returns the {@code ReplicaFacts} of the receiver's replica of a group. */
+    public static final int REPLICA_FACTS = 98;
+
+    /** A step of a restore into a running cluster; see {@code RestoreStep}. */
+    public static final int RESTORE = 99;
+
+    /** Succeeds when a group's leader has proven that it leads. */
+    public static final int AWAIT_LEADER = 100;
+
     /** Replicates a command with a key. */
     public static final int PROPOSE_WITH_KEY = 80;
 

@@ -35,7 +35,17 @@ class MemberPlanTest {
                 .mapToObj(id -> new ReplicaRow(id, 100 + id, List.of(leaving).contains(id)))
                 .toList();
         return MemberPlan.of(
-                new GroupRow(1, "orders", new GroupTraits("counter", "", false), 9, NONE, 0, replicas, assignment),
+                new GroupRow(
+                        1,
+                        "orders",
+                        new GroupTraits("counter", "", false),
+                        9,
+                        NONE,
+                        0,
+                        replicas,
+                        assignment,
+                        false,
+                        null),
                 members,
                 1);
     }

@@ -66,7 +66,15 @@ class PlannerTest {
         Set<Long> all = rows().stream().map(GroupRow::id).collect(Collectors.toSet());
         zones.forEach((id, zone) -> profiles.put(
                 id,
-                new HostProfile(id, zone, leaderZone, wishes, full.contains(id) ? "it is full" : "", all, Set.of())));
+                new HostProfile(
+                        id,
+                        zone,
+                        leaderZone,
+                        wishes,
+                        full.contains(id) ? "it is full" : "",
+                        all,
+                        Set.of(),
+                        List.of())));
         profiles.keySet().removeAll(silent);
         return new Survey(List.copyOf(zones.keySet()), profiles, zones);
     }
@@ -126,8 +134,7 @@ class PlannerTest {
 
     private List<Long> leaders() {
         return zones.keySet().stream()
-                .map(id ->
-                        rows().stream().filter(row -> Loads.leaderOf(row) == id).count())
+                .map(id -> rows().stream().filter(row -> row.leaderHost() == id).count())
                 .toList();
     }
 

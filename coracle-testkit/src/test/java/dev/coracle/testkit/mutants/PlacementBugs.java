@@ -40,7 +40,7 @@ final class PlacementBugs {
                     "a replica that has moved keeps its files",
                     "MOVES_LEAVE_NOTHING",
                     "internal/hosted/ReplicaSlot.java",
-                    "files.drop(old.key());",
+                    "            drop(old);",
                     ""));
 
     private PlacementBugs() {}

@@ -6,6 +6,7 @@ import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
 import dev.coracle.wal.FileSnapshotStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -103,6 +104,12 @@ public final class HostStorage implements AutoCloseable {
     /** Returns how far a replica's log reaches, whether or not the replica runs. Reads no file once the log is open. */
     public Extent extent(long key) throws StorageException {
         return log().extent(key);
+    }
+
+    /** Returns the term of the last entry of a replica's log, or 0. Reads no file once the log is open. */
+    public long lastTerm(long key) throws StorageException {
+        List<EntryId> terms = log().retainedTerms(key);
+        return terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
     }
 
     /** Returns the sorted keys that have a log, including damaged ones. */

@@ -1,0 +1,180 @@
+package dev.coracle.commands;
+
+import dev.coracle.GroupRecovery;
+import dev.coracle.GroupRestore;
+import dev.coracle.HostClient;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands below {@code cluster} that create, delete, repair, recover and restore the groups of running hosts. */
+final class LifeOperations {
+    private static final String YES = "Does not ask; needed where nobody can answer.";
+
+    private LifeOperations() {}
+
+    @Command(name = "create", description = "Creates a group, unless it exists, and waits until it takes commands.")
+    static final class Create extends GroupOperations.Operation {
+        @Parameters(paramLabel = "NAME", description = "The group's name.")
+        private String group = "";
+
+        @Option(
+                names = "--type",
+                paramLabel = "TYPE",
+                required = true,
+                description = "The name of a type that the hosts have registered.")
+        private String type = "";
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            RunningCluster.await(hosts.create(group, type));
+            out.println(group + " takes commands");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = "Deletes a group or a set of shards with all its data. No host may declare it.")
+    static final class Delete extends GroupOperations.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a set of shards.")
+        private String group = "";
+
+        @Option(names = "--yes", description = YES)
+        private boolean yes;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            Confirmation.require("All data of this group is deleted for good.", "the group's name", group, yes);
+            if (!RunningCluster.await(hosts.delete(group))) {
+                throw new CommandFailedException(GroupTable.visible("there is no group \"" + group + "\""));
+            }
+            out.println(group + " is deleted");
+            return 0;
+        }
+    }
+
+    @Command(name = "repair", description = "Replaces a stopped replica by a fresh copy from the others.")
+    static final class Repair extends GroupOperations.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Option(
+                names = "--on",
+                paramLabel = "ID",
+                required = true,
+                converter = IdConverter.class,
+                description = "The host of the replica.")
+        private long host;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            RunningCluster.await(hosts.repair(group, host));
+            out.println(
+                    "the replica is dropped; `cluster groups " + group + "` shows when its successor has caught up");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "recover-group",
+            description =
+                    "Makes a group that has lost its majority anew from its best surviving replica. It first says what may be lost.")
+    static final class Recover extends GroupOperations.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Option(names = "--yes", description = YES)
+        private boolean yes;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            GroupRecovery plan = RunningCluster.await(hosts.planRecovery(group));
+            out.println(plan.text());
+            out.flush();
+            Confirmation.require("The other replicas are dropped for good.", "the group's name", group, yes);
+            GroupRecovery done = RunningCluster.await(hosts.recover(group));
+            if (!done.equals(plan)) {
+                out.println("the replicas have changed meanwhile: " + done.text());
+            }
+            out.println("done; `cluster groups " + group + "` shows when it has all its replicas again");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "restore-groups",
+            description = "Restores groups from a backup into running hosts: all of them, or none.")
+    static final class Restore extends GroupOperations.Operation {
+        @Parameters(paramLabel = "FILE", description = "The backup.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--group",
+                paramLabel = "NAME",
+                split = ",",
+                description = "Only this group, shard or set of shards.")
+        private List<String> groups = List.of();
+
+        @Option(names = "--as", paramLabel = "NAME", description = "The name that the only group gets.")
+        private @Nullable String name;
+
+        @Option(
+                names = "--type",
+                paramLabel = "TYPE",
+                description = "With --as, for the backup of one group or of single members: the type that it gets.")
+        private @Nullable String type;
+
+        @Option(names = "--replace", description = "Replaces groups that exist, and loses their present state.")
+        private boolean replace;
+
+        @Option(
+                names = "--publish",
+                description =
+                        "Lets the groups publish their events at once. Otherwise they wait for `cluster effects --release`.")
+        private boolean publish;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+                GroupRestore restore = ClusterCommand.isOfHosts(in) ? ofHosts(in) : ofGroup(in);
+                restore = replace ? restore.replacing() : restore;
+                List<String> restored = hosts.restore(publish ? restore.publishing() : restore);
+                out.println("restored: " + GroupChoice.describe(restored)
+                        + "; `cluster placement` shows when they have all their replicas");
+                return 0;
+            } catch (NoSuchFileException e) {
+                throw new CommandFailedException("there is no file " + file);
+            } catch (IOException e) {
+                throw new CommandFailedException(GroupTable.visible(file + ": " + e.getMessage()));
+            }
+        }
+
+        private GroupRestore ofHosts(InputStream in) {
+            if (type != null) {
+                throw new CommandFailedException(
+                        "--type is not for a backup of hosts, which has the types of its groups");
+            }
+            GroupRestore all = GroupRestore.ofHosts(in);
+            GroupRestore chosen = groups.isEmpty() ? all : all.only(groups.toArray(String[]::new));
+            return name == null ? chosen : chosen.as(name);
+        }
+
+        private GroupRestore ofGroup(InputStream in) {
+            if (name == null || type == null || !groups.isEmpty()) {
+                throw new CommandFailedException(
+                        file + " is no backup of hosts. That of one group needs --as and --type, and no --group");
+            }
+            return GroupRestore.ofGroup(name, type, in);
+        }
+    }
+}

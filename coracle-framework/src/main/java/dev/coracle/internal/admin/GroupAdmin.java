@@ -1,0 +1,46 @@
+package dev.coracle.internal.admin;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.hosted.HostFiles;
+import dev.coracle.internal.hosted.KnownTypes;
+import dev.coracle.internal.hosted.ReplicaSet;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.placement.CatalogueEditor;
+import java.util.SplittableRandom;
+
+/** The parts of a host that serve requests about the life of groups. Each is thread-safe. */
+public record GroupAdmin(
+        GroupCreator creator,
+        GroupDeleter deleter,
+        ReplicaRepair repair,
+        GroupRecoverer recoverer,
+        RestorePlanner restores,
+        SeedReceiver seeds) {
+    /**
+     * Assembles them.
+     *
+     * @param diskWorker may block on the disk
+     * @param seed a random number
+     */
+    public static GroupAdmin of(
+            long host,
+            CatalogueEditor editor,
+            ReplicaSet replicas,
+            KnownTypes types,
+            HostFiles files,
+            World.Worker diskWorker,
+            GroupContacts contacts,
+            Caller caller,
+            long seed) {
+        // All that draw from it run on the root group's worker.
+        SplittableRandom random = new SplittableRandom(seed);
+        return new GroupAdmin(
+                new GroupCreator(editor, replicas, types, random),
+                new GroupDeleter(editor),
+                new ReplicaRepair(host, editor, replicas),
+                new GroupRecoverer(host, editor, replicas, contacts, caller, random),
+                new RestorePlanner(editor, types, random),
+                new SeedReceiver(host, editor, replicas, files, diskWorker));
+    }
+}

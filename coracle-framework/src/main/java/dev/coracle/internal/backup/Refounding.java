@@ -1,0 +1,117 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.directory.StoredMembers;
+import dev.coracle.internal.effect.EffectEntry;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Writes the log with which a hosted group begins anew, with one replica as its only member.
+ *
+ * @param id the member id of that replica
+ * @param log appends an entry as committed
+ */
+public record Refounding(long id, Backup.EntrySink log) {
+    private static final long READ_BYTES = 1 << 20;
+
+    /**
+     * Writes what a backup holds.
+     *
+     * @throws StartException if it does not fit the group's type
+     */
+    public RestoredLog fill(Backup.Reader reader, String group, GroupTraits traits, RestoredLog.Snapshots snapshots)
+            throws IOException, StartException, StorageException {
+        RestoredLog restored = RestoredLog.fill(reader, id, this::alone, snapshots, log);
+        String kind = reader.head().kind();
+        if (!Kinds.match(traits.kind(), kind)) {
+            throw HostRestore.refused("\"" + group + "\": the backup is of " + Kinds.describe(kind)
+                    + ", but the type \"" + traits.type() + "\" runs " + Kinds.describe(traits.kind()));
+        }
+        if (restored.required().onDisk() && !traits.onDisk()) {
+            throw HostRestore.refused(
+                    "\"" + group + "\": the backup is of a state machine on disk, but that of the type \""
+                            + traits.type() + "\" is on the heap");
+        }
+        return restored;
+    }
+
+    /** Forgets the removed members too: a new catalogue gives out their ids again, and they could never be added. */
+    private MemberTable alone(MemberTable old) {
+        MemberTable empty = new MemberTable(Ids.byId(), Ids.sorted(List.of()), 1, old.required());
+        return empty.withConfiguration(ConfState.ofVoters(id), Ids.byId());
+    }
+
+    /** Begins the new cluster's first term, with this replica as the only voter. Returns the last entry. */
+    public EntryId found(EntryId last, long nowMillis, Bytes details, Version required)
+            throws IOException, StorageException {
+        // The old cluster may have reached terms that the backup never saw, but not one for each millisecond.
+        long term = Math.max(last.term() + 1, nowMillis);
+        log.accept(change(term, last.index() + 1, ConfChangeType.ADD_NODE, id, details));
+        log.accept(new Entry(term, last.index() + 2, EntryType.NORMAL, new Envelope.RequireVersion(required).encode()));
+        return new EntryId(term, last.index() + 2);
+    }
+
+    /** Lets a restored group publish its events at once, if it has any. */
+    public void release(RestoredLog restored, EntryId last, long clusterId) throws IOException, StorageException {
+        if (restored.required().covers(Version.EFFECTS)) {
+            log.accept(new Entry(
+                    last.term(), last.index() + 1, EntryType.NORMAL, new EffectEntry.Release(clusterId).encode()));
+        }
+    }
+
+    /** The entries that make a survivor the only member of its group, when all that its log holds is committed. */
+    public static List<Entry> ofRecovery(long id, long term, LogStore log) throws StorageException {
+        LogStore.Recovered found = log.recover(0);
+        StoredMembers members =
+                new StoredMembers(found.snapshot(), ConfState.EMPTY, NativeFormat.INSTANCE.changes(), warning -> {});
+        for (long next = found.snapshot().index() + 1; next <= found.lastIndex(); ) {
+            List<Entry> read = log.read(0, next, found.lastIndex() + 1, READ_BYTES);
+            Check.that(!read.isEmpty(), "entry %d is missing", next);
+            read.forEach(members::apply);
+            next += read.size();
+        }
+        List<Entry> entries = new ArrayList<>();
+        entries.add(change(term, found.lastIndex() + 1, ConfChangeType.ADD_NODE, id, Bytes.EMPTY));
+        Stream.concat(members.state().voters().stream(), members.state().learners().stream())
+                .filter(former -> former != id)
+                .forEach(former -> entries.add(change(
+                        term,
+                        found.lastIndex() + 1 + entries.size(),
+                        ConfChangeType.REMOVE_NODE,
+                        former,
+                        Bytes.EMPTY)));
+        return entries;
+    }
+
+    private static Entry change(long term, long index, ConfChangeType type, long member, Bytes details) {
+        ConfChangeV2 change =
+                new ConfChangeV2(ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, member)), details);
+        return new Entry(
+                term,
+                index,
+                EntryType.CONF_CHANGE_V2,
+                NativeFormat.INSTANCE.changes().encode(change));
+    }
+}

@@ -1,0 +1,62 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.Declaration;
+import java.util.List;
+
+/**
+ * The calls of a restore into a running cluster. The client has one host plan it, writes each group's log to the host that the plan
+ * names, and then has all groups take effect in one entry. A request begins with the number of its step, so the order is a format.
+ */
+public enum RestoreStep {
+    /** A {@link Request}. The reply is the {@code CatalogueCommand.Found} for {@link #COMMIT}. */
+    PLAN,
+    /** The first of the steps that write. Each of these has the key, and counts the pieces of that key from 0. */
+    BEGIN_SNAPSHOT,
+    SNAPSHOT_DATA,
+    END_SNAPSHOT,
+    ENTRIES,
+    /** Makes the log durable. */
+    END_LOG,
+    /** Keeps the logs with some keys for another while, and fails if one is gone. */
+    RENEW,
+    /** Drops them. */
+    ABORT,
+    COMMIT,
+    /** Replies when the receiver's replica of a group has started from its log. */
+    AWAIT;
+
+    /**
+     * What a client wants to restore.
+     *
+     * @param declarations of their traits, only the names of the types count
+     * @param replaces whether groups that exist are replaced
+     */
+    public record Request(List<Declaration> declarations, List<String> groups, boolean replaces) {
+        public ByteWriter write(ByteWriter out) {
+            return out.list(declarations, Declaration::write)
+                    .list(groups, (group, each) -> each.text(group))
+                    .bool(replaces);
+        }
+
+        public static Request read(ByteReader in) throws MalformedException {
+            return new Request(
+                    in.list("declarations", Declaration::read),
+                    in.list("groups", each -> each.text("group")),
+                    in.bool("replaces"));
+        }
+    }
+
+    /** Begins a request to a host. */
+    public ByteWriter to(long host) {
+        return new ByteWriter().int8(ordinal()).int64(host);
+    }
+
+    public static RestoreStep read(ByteReader in) throws MalformedException {
+        int number = in.int8("step");
+        ByteReader.require(number < values().length, "step", number + " is not known here");
+        return values()[number];
+    }
+}

@@ -1,0 +1,55 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.List;
+
+/**
+ * A deleted group whose replicas may still be a majority. Their hosts might be cut off, and go on acknowledging commands.
+ *
+ * @param row the group's last row
+ * @param awaited the hosts that have neither stopped their replica nor been removed, ascending
+ * @param voters the fewest staying voters that a stopped replica has known; 0 if none has told
+ */
+public record Deletion(GroupRow row, List<Long> awaited, int voters) {
+    public Deletion {
+        awaited = List.copyOf(awaited);
+    }
+
+    static Deletion of(GroupRow row) {
+        return new Deletion(row, row.hosts(), 0);
+    }
+
+    /** How many of a configuration's voters stay. A later configuration has them too, since only leaving ones are removed. */
+    public int staying(List<Long> configured) {
+        return (int) row.staying().stream().filter(configured::contains).count();
+    }
+
+    /** Why the group's name is not free. */
+    public String describe() {
+        return "the deleted group \"" + row.name() + "\" may still run on the hosts " + awaited
+                + ", so its name is not free; start them, or remove them as lost";
+    }
+
+    Deletion without(long host, int reported) {
+        return new Deletion(
+                row,
+                awaited.stream().filter(each -> each != host).toList(),
+                voters == 0 || reported == 0 ? Math.max(voters, reported) : Math.min(voters, reported));
+    }
+
+    /** Whether the awaited replicas are too few to commit, even if a leader with an older row has removed one more voter. */
+    boolean isComplete() {
+        return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;
+    }
+
+    void write(ByteWriter out) {
+        row.write(out);
+        out.ids(awaited).int32(voters);
+    }
+
+    static Deletion read(ByteReader in) throws MalformedException {
+        return new Deletion(GroupRow.read(in), in.ids("awaited"), in.int32("voters"));
+    }
+}

@@ -1,0 +1,65 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * What the catalogue keeps of deleted groups. Neither collection is ever changed.
+ *
+ * @param pending by the name of the group. No new group gets such a name
+ * @param declared the names of the deleted groups and sets that a builder had declared. A declaration does not bring them back
+ */
+public record Deletions(SortedMap<String, Deletion> pending, SortedSet<String> declared) {
+    static final Deletions NONE = new Deletions(Collections.emptySortedMap(), Collections.emptySortedSet());
+
+    /** The hosts for which the deletion of a group or of a set of shards waits; empty if the name is free. */
+    public List<Long> awaited(String name) {
+        // The digit 0 follows the slash.
+        return Stream.concat(
+                        Stream.ofNullable(pending.get(name)), pending.subMap(name + "/", name + "0").values().stream())
+                .flatMap(deletion -> deletion.awaited().stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    boolean isEmpty() {
+        return pending.isEmpty() && declared.isEmpty();
+    }
+
+    /** Adds or replaces deletions, and forgets those that are complete. */
+    Deletions with(List<Deletion> changed) {
+        SortedMap<String, Deletion> next = new TreeMap<>(pending);
+        changed.forEach(deletion -> next.put(deletion.row().name(), deletion));
+        next.values().removeIf(Deletion::isComplete);
+        return new Deletions(next, declared);
+    }
+
+    Deletions withDeclared(String name, boolean listed) {
+        if (declared.contains(name) == listed) {
+            return this;
+        }
+        SortedSet<String> next = new TreeSet<>(declared);
+        if (!next.remove(name)) {
+            next.add(name);
+        }
+        return new Deletions(pending, next);
+    }
+
+    void write(ByteWriter out) {
+        out.list(pending.values(), Deletion::write).list(declared, (name, each) -> each.text(name));
+    }
+
+    static Deletions read(ByteReader in) throws MalformedException {
+        List<Deletion> pending = in.list("deletions", Deletion::read);
+        return new Deletions(NONE.pending, new TreeSet<>(in.list("declared", each -> each.text("name")))).with(pending);
+    }
+}

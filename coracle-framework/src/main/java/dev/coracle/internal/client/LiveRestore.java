@@ -1,0 +1,195 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.backup.Backup;
+import dev.coracle.internal.backup.FetchedData;
+import dev.coracle.internal.backup.Refounding;
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.backup.RestoredLog;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Found;
+import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.EntryId;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Restores groups into a running cluster; see {@link RestoreStep}. Blocks the calling thread. Used once. */
+public final class LiveRestore {
+    /** A fifth of the time for which the hosts keep what they have got. */
+    private static final long RENEWAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final OperatorCalls calls;
+    private final World world;
+    private final MembersReply hosts;
+
+    /** The keys that each host has begun to store. */
+    private final Map<Long, List<Long>> keys = new TreeMap<>();
+
+    private long renewedNanos;
+
+    /** Asks for the hosts. */
+    public LiveRestore(OperatorCalls calls, World world) throws IOException {
+        this.calls = calls;
+        this.world = world;
+        hosts = await(calls.run(calls.timeout(), calls::find));
+        renewedNanos = world.clock().nanoTime();
+    }
+
+    /**
+     * Restores the groups of a request.
+     *
+     * @param backups the backups of groups, one after the other
+     * @param wanted whether each of those is restored, or passed over
+     */
+    public void run(RestoreStep.Request request, InputStream backups, List<Boolean> wanted, boolean publishes)
+            throws IOException {
+        byte[] reply = call(0, request.write(RestoreStep.PLAN.to(0)).int64(leftNanos()));
+        if (!(CatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
+            throw new IOException(hosts.address() + " has answered without a plan");
+        }
+        int version = 0;
+        try {
+            Iterator<Founding> foundings = plan.foundings().iterator();
+            for (Iterator<Boolean> each = wanted.iterator(); foundings.hasNext(); ) {
+                Backup.Reader reader = new Backup.Reader(backups);
+                if (each.next()) {
+                    version = Math.max(version, send(reader, foundings.next(), plan, publishes));
+                } else {
+                    reader.data().transferTo(OutputStream.nullOutputStream());
+                    reader.readEntries(entry -> {});
+                }
+            }
+            renew();
+        } catch (IOException | StartException | StorageException e) {
+            abort();
+            throw new IOException(
+                    "nothing was restored: "
+                            + (e instanceof EOFException && e.getMessage() == null
+                                    ? "the backup ends too early"
+                                    : e.getMessage()),
+                    e);
+        }
+        call(
+                0,
+                RestoreStep.COMMIT
+                        .to(0)
+                        .bytes(CatalogueCommand.CODEC.encode(new Found(plan.declarations(), plan.foundings(), version)))
+                        .int64(leftNanos()));
+        for (Founding founding : plan.foundings()) {
+            try {
+                call(
+                        founding.host(),
+                        RestoreStep.AWAIT
+                                .to(founding.host())
+                                .text(founding.group())
+                                .int64(founding.clusterId()));
+            } catch (IOException e) {
+                throw new IOException(
+                        "the restore has taken effect, but \"" + founding.group() + "\" does not run on "
+                                + Ids.nameOf(founding.host()) + ": " + e.getMessage(),
+                        e);
+            }
+        }
+    }
+
+    /** Returns the application's version that the group requires. */
+    private int send(Backup.Reader reader, Founding founding, Found plan, boolean publishes)
+            throws IOException, StartException, StorageException {
+        GroupTraits traits = plan.declarations().stream()
+                .filter(declared -> declared.name().equals(GroupNames.setOf(founding.group())))
+                .findFirst()
+                .orElseThrow()
+                .traits();
+        SeedSender sender = new SeedSender(founding, request -> {
+            if (world.clock().nanoTime() - renewedNanos >= RENEWAL_NANOS) {
+                renew();
+            }
+            call(founding.host(), request);
+            List<Long> begun = keys.computeIfAbsent(founding.host(), host -> new ArrayList<>());
+            if (!begun.contains(founding.seed().key())) {
+                begun.add(founding.seed().key());
+            }
+        });
+        Refounding group = new Refounding(founding.memberId(), sender);
+        RestoredLog restored = group.fill(reader, founding.group(), traits, sender);
+        if (restored.required().level() > Version.LEVEL) {
+            throw new IOException(
+                    "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
+        }
+        EntryId last = group.found(restored.last(), world.timeMillis(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+        if (publishes) {
+            group.release(restored, last, founding.clusterId());
+        }
+        sender.end();
+        return restored.required().application();
+    }
+
+    private void renew() throws IOException {
+        renewedNanos = world.clock().nanoTime();
+        for (Map.Entry<Long, List<Long>> host : keys.entrySet()) {
+            call(host.getKey(), RestoreStep.RENEW.to(host.getKey()).ids(host.getValue()));
+        }
+    }
+
+    private void abort() {
+        keys.forEach((host, begun) -> {
+            try {
+                call(host, RestoreStep.ABORT.to(host).ids(begun));
+            } catch (IOException e) {
+                // The host drops them by itself later.
+            }
+        });
+    }
+
+    private long leftNanos() {
+        return Attempt.forwardedTimeout(calls.timeout().toNanos());
+    }
+
+    /** Calls a host, or with 0 the one that was found first. */
+    private byte[] call(long host, ByteWriter request) throws IOException {
+        String address = host == 0
+                ? hosts.address()
+                : hosts.list().members().stream()
+                        .filter(member -> member.id() == host)
+                        .map(Member::address)
+                        .findFirst()
+                        .orElseThrow(() -> new IOException(Ids.nameOf(host) + " has joined meanwhile; try again"));
+        return await(calls.run(
+                OperatorCalls.SNAPSHOT_TIMEOUT,
+                () -> PlacementClient.explained(
+                        CallKind.RESTORE,
+                        address,
+                        calls.callWhileAlive(hosts.clusterId(), address, CallKind.RESTORE, request.toByteArray()))));
+    }
+
+    private <T> T await(CompletableFuture<T> answer) throws IOException {
+        try {
+            world.threads().await(answer);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the thread was interrupted", e);
+        }
+        return FetchedData.await(answer);
+    }
+}

@@ -1,0 +1,34 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+
+/** Succeeds when the group has a leader that has committed in its term. It logs nothing. */
+public record AwaitLeaderTask() implements VoidTask {
+    @Override
+    public int kind() {
+        return CallKind.AWAIT_LEADER;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {}
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        local.withMembership(deadlineNanos, reply, members -> reply.done(Done.DONE));
+    }
+}
