@@ -2,6 +2,7 @@ package dev.coracle.cli.scenarios;
 
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
+import dev.coracle.QueryableStateMachine;
 import dev.coracle.WarningSource;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
@@ -20,7 +21,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /** Keeps the highest number that it was given, so that a command may be repeated. Negative numbers are bugs. Each number is an event, and leaves a timer pending. */
-class Highest implements ActiveStateMachine<Long, Long>, WarningSource {
+class Highest implements ActiveStateMachine<Long, Long>, QueryableStateMachine<Long, Long>, WarningSource {
     static final Topic<Long> NUMBERS = Topic.of("numbers", Codec.int64());
     static final long THROWS = -1;
     static final long HANGS = -2;
@@ -58,6 +59,11 @@ class Highest implements ActiveStateMachine<Long, Long>, WarningSource {
         long next = Math.max(highest, number);
         highest = next;
         return next;
+    }
+
+    @Override
+    public Long query(Long any) {
+        return highest;
     }
 
     @Override

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -11,6 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +42,7 @@ class OperatorScenariosTest {
     }
 
     /** Drops the logs of some pods, so that they can send only snapshots. */
-    private void compact(int... those) {
+    private void compact(List<Integer> those) {
         for (int pod : those) {
             pods.awaitStatus(0, "snapshot", pods.id(pod));
         }
@@ -48,24 +51,41 @@ class OperatorScenariosTest {
     /** upgrades.md, monitoring.md. */
     @ParameterizedTest
     @EnumSource
-    void whileOnePodIsDownOrBehindNoOtherMayStop(Shape shape) throws Exception {
+    void whileOnePodIsDownOrBehindNoneThatSharesAStateWithItMayStop(Shape shape) throws Exception {
         found(shape);
-        pods.stop(2);
-        pods.awaitProblem("node 3 does not answer");
-        assertThat(pods.cluster("can-stop", "2")).isEqualTo(1);
-        pods.awaitStatus(0, "can-stop", "3");
-        IntStream.range(0, 5).forEach(any -> pods.write(0));
-        compact(0, 1);
+        int down = Collections.min(
+                pods.all(), Comparator.comparing(pod -> pods.partners(pod).size()));
+        String id = pods.id(down);
+        List<Integer> partners = pods.partners(down);
+        List<Integer> strangers = pods.all().stream()
+                .filter(pod -> pod != down && !partners.contains(pod))
+                .toList();
+        assertThat(strangers.isEmpty()).isEqualTo(shape != Shape.FIVE_HOSTS);
+        int partner = partners.get(0);
 
-        pods.start(2);
-        pods.awaitReady(2);
-        assertThat(pods.pod(2).parts())
+        pods.stop(down);
+        pods.awaitProblem("node " + id + " does not answer");
+        partners.forEach(pod -> assertThat(pods.cluster("can-stop", pods.id(pod)))
+                .as(pods::output)
+                .isEqualTo(1));
+        strangers.forEach(pod -> pods.awaitStatus(0, "can-stop", pods.id(pod)));
+        pods.awaitStatus(0, "can-stop", id);
+        IntStream.range(0, 5).forEach(any -> pods.write(partner));
+        compact(partners);
+
+        pods.start(down);
+        pods.awaitReady(down);
+        assertThat(pods.pod(down).parts())
+                .filteredOn(Pod.Part::hasCopy)
+                .isNotEmpty()
                 .allSatisfy(part -> assertThat(part.readStale()).isEqualTo(6));
-        assertThat(pods.cluster("can-stop", "2", "--wait=1m")).as(pods::output).isZero();
-        pods.stop(1);
-        pods.write(2);
-        pods.start(1);
-        pods.assertNothingLost(1);
+        assertThat(pods.cluster("can-stop", pods.id(partner), "--wait=1m"))
+                .as(pods::output)
+                .isZero();
+        pods.stop(partner);
+        pods.write(down);
+        pods.start(partner);
+        pods.assertNothingLost(partner);
         pods.awaitStatus(0, "status");
     }
 
@@ -74,14 +94,15 @@ class OperatorScenariosTest {
     @EnumSource
     void allVolumesAreReplacedOneAfterTheOther(Shape shape) throws Exception {
         found(shape);
-        compact(0, 1, 2);
-        for (int pod = 0; pod < 3; pod++) {
+        compact(pods.all());
+        for (int pod : pods.all()) {
             pods.awaitStatus(0, "can-stop", pods.id(pod), "--new-volume");
             pods.stop(pod);
             pods.replaceVolume(pod);
             pods.start(pod);
         }
         pods.assertNothingLost(2);
+        pods.awaitCopies();
         pods.awaitStatus(0, "status");
         pods.awaitStatus(0, "verify");
     }
@@ -94,14 +115,38 @@ class OperatorScenariosTest {
         pods.stop(2);
         pods.awaitStatus(0, "remove", "3");
         pods.write(0);
-        assertThat(pods.cluster("can-stop", "1", "--new-volume"))
-                .as("two voters")
-                .isEqualTo(1);
+        if (shape == Shape.FIVE_HOSTS) {
+            pods.awaitCopies();
+            pods.awaitStatus(0, "can-stop", "1", "--new-volume");
+        } else {
+            assertThat(pods.cluster("can-stop", "1", "--new-volume"))
+                    .as("two voters")
+                    .isEqualTo(1);
+        }
 
         pods.start(2);
-        assertThat(pods.pod(2).id()).isGreaterThan(3);
+        assertThat(pods.pod(2).id()).isGreaterThan(shape.pods());
+        pods.awaitShare(2);
         pods.assertNothingLost(2);
         pods.awaitStatus(0, "can-stop", "1", "--new-volume");
+    }
+
+    /** kubernetes.md. */
+    @Test
+    void aDrainedPodStaysEmptyWhenItRestartsAndIsRemovedAfterItsEnd() throws Exception {
+        found(Shape.FIVE_HOSTS);
+        pods.awaitStatus(0, "drain", "5");
+        pods.stop(4);
+        pods.start(4);
+        pods.awaitReady(4);
+        pods.write(4);
+        pods.awaitCopies();
+        assertThat(pods.pod(4).parts()).noneMatch(Pod.Part::hasCopy);
+
+        pods.stop(4);
+        pods.awaitStatus(0, "remove", "5");
+        pods.assertNothingLost(0);
+        pods.awaitStatus(0, "status");
     }
 
     /** backup-and-recovery.md. */
@@ -113,7 +158,7 @@ class OperatorScenariosTest {
         pods.write(0);
         String backup = directory.resolve("backup").toString();
         pods.awaitStatus(0, "backup", backup);
-        for (int pod = 0; pod < 3; pod++) {
+        for (int pod : pods.all()) {
             pods.stop(pod);
             pods.replaceVolume(pod);
         }
@@ -127,6 +172,12 @@ class OperatorScenariosTest {
             pods.awaitProblem("cluster effects --release");
             pods.awaitStatus(0, "effects", "--release");
         }
+        if (shape == Shape.FIVE_HOSTS) {
+            for (int pod = 2; pod < shape.pods(); pod++) {
+                pods.start(pod);
+            }
+            pods.all().forEach(pods::awaitShare);
+        }
         pods.assertNothingLost(1);
     }
 
@@ -139,11 +190,11 @@ class OperatorScenariosTest {
         if (shape != Shape.STORE) {
             pods.awaitProblem("the numbers are full");
         }
-        if (shape == Shape.STORE || shape == Shape.HOSTS) {
+        if (shape != Shape.HEAP && shape != Shape.DISK) {
             pods.awaitProblem("the store is");
             assertThat(pods.output()).contains("store size: ");
         }
-        pods.awaitReady(0);
+        pods.all().forEach(pods::awaitReady);
     }
 
     /** state-machine-bugs.md. */
@@ -151,15 +202,17 @@ class OperatorScenariosTest {
     @EnumSource(names = "STORE", mode = EnumSource.Mode.EXCLUDE)
     void aCommandThatHangsIsReported(Shape shape) throws Exception {
         found(shape);
+        int sender = pods.farthestFrom(0);
+        String holder = pods.id(pods.holders(0).get(0));
         Pods.repeat(() -> {
-            assertThat(catchThrowable(() -> pods.pod(0).parts().get(0).write(Highest.HANGS)))
+            assertThat(catchThrowable(() -> pods.pod(sender).parts().get(0).write(Highest.HANGS)))
                     .isNotNull();
             assertThat(pods.cluster("status")).isEqualTo(1);
             assertThat(pods.output()).contains("its state machine hangs");
         });
-        pods.awaitStatus(0, "can-stop", "1");
+        pods.awaitStatus(0, "can-stop", holder);
         pods.endHang();
-        pods.write(0);
+        pods.write(sender);
         pods.awaitStatus(0, "status");
     }
 
@@ -168,9 +221,10 @@ class OperatorScenariosTest {
     @EnumSource(names = "STORE", mode = EnumSource.Mode.EXCLUDE)
     void aCommandThatThrowsIsSkippedAndTheSettingIsRemovedAgain(Shape shape) throws Exception {
         found(shape);
+        int sender = pods.farthestFrom(0);
         Set<String> skipped = new TreeSet<>();
         Pods.repeat(() -> {
-            assertThat(catchThrowable(() -> pods.pod(0).parts().get(0).write(Highest.THROWS)))
+            assertThat(catchThrowable(() -> pods.pod(sender).parts().get(0).write(Highest.THROWS)))
                     .isNotNull();
             assertThat(addAdvice(skipped)).isTrue();
         });
@@ -187,7 +241,7 @@ class OperatorScenariosTest {
             });
         } while (addAdvice(skipped));
         pods.write(0);
-        compact(0, 1, 2);
+        compact(pods.all());
         pods.skip(List.of());
         restartAll();
         pods.assertNothingLost(2);
@@ -197,18 +251,18 @@ class OperatorScenariosTest {
     /** Adds the entries that the errors of stopped machines name, and returns whether one is new. */
     private boolean addAdvice(Set<String> skipped) {
         Pattern advice = Pattern.compile("skipEntry set to \"(.*?)\"");
-        return skipped.addAll(IntStream.range(0, 3)
-                .mapToObj(pod -> pods.pod(pod).parts().get(0).whyStopped().orElse(""))
+        return skipped.addAll(pods.all().stream()
+                .map(pod -> pods.pod(pod).parts().get(0).whyStopped().orElse(""))
                 .flatMap(error -> advice.matcher(error).results())
                 .map(found -> found.group(1))
                 .toList());
     }
 
     private void restartAll() throws Exception {
-        for (int pod = 0; pod < 3; pod++) {
+        for (int pod : pods.all()) {
             pods.stop(pod);
         }
-        for (int pod = 0; pod < 3; pod++) {
+        for (int pod : pods.all()) {
             pods.start(pod);
         }
     }

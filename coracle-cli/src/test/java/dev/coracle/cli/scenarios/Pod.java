@@ -15,6 +15,11 @@ record Pod(long id, Supplier<CompletableFuture<RaftStatus>> status, List<Part> p
 
         long read();
 
+        /** Whether this process has a copy. It can write and read without one. */
+        default boolean hasCopy() {
+            return true;
+        }
+
         /** What this process's copy holds now, without waiting for the leader. */
         long readStale();
 
@@ -23,7 +28,7 @@ record Pod(long id, Supplier<CompletableFuture<RaftStatus>> status, List<Part> p
             return Optional.empty();
         }
 
-        /** Checks that so many timers are pending, and no event is. */
+        /** Checks in this process's copy that so many timers are pending, and no event is. */
         default void assertTimersAlone(long count) {}
 
         /** Makes the state large enough for a slow transfer. */

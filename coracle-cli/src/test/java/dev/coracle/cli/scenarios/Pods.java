@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** Three founders of one shape, in this process, and an operator who has their probes and the command line. */
+/** The pods of one shape, in this process, and an operator who has their probes and the command line. */
 final class Pods implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -32,10 +32,9 @@ final class Pods implements AutoCloseable {
 
     private final Shape shape;
     private final Path directory;
-    private final List<String> addresses =
-            Stream.generate(Pods::freeAddress).limit(3).toList();
-    private final Pod[] running = new Pod[3];
-    private final int[] volumes = new int[3];
+    private final List<String> addresses;
+    private final Pod[] running;
+    private final int[] volumes;
     private final CompletableFuture<Boolean> endOfHang = new CompletableFuture<>();
     private final Set<Long> published = ConcurrentHashMap.newKeySet();
     private volatile CompletableFuture<Boolean> receiver = CompletableFuture.completedFuture(true);
@@ -46,6 +45,9 @@ final class Pods implements AutoCloseable {
     Pods(Shape shape, Path directory) {
         this.shape = shape;
         this.directory = directory;
+        addresses = Stream.generate(Pods::freeAddress).limit(shape.pods()).toList();
+        running = new Pod[shape.pods()];
+        volumes = new int[shape.pods()];
     }
 
     private static String freeAddress() {
@@ -61,17 +63,53 @@ final class Pods implements AutoCloseable {
 
     /** Founds the cluster, and gives it a state. */
     Pods found() throws Exception {
-        List<Member> first = IntStream.range(0, 3)
-                .mapToObj(pod -> Member.voter(pod + 1, addresses.get(pod)))
+        List<Member> first = all().stream()
+                .map(pod -> Member.voter(pod + 1, addresses.get(pod)))
                 .toList();
-        for (int pod = 0; pod < 3; pod++) {
+        for (int pod : all()) {
             start(pod, first);
         }
-        IntStream.range(0, 3).forEach(this::awaitReady);
+        all().forEach(this::awaitReady);
         running[0].parts().forEach(part -> repeat(part::fill));
         write(0);
+        awaitCopies();
         awaitStatus(0, "status");
         return this;
+    }
+
+    List<Integer> all() {
+        return IntStream.range(0, running.length).boxed().toList();
+    }
+
+    private List<Integer> up() {
+        return all().stream().filter(pod -> running[pod] != null).toList();
+    }
+
+    /** The running pods that have a copy of a state. */
+    List<Integer> holders(int part) {
+        return up().stream()
+                .filter(pod -> running[pod].parts().get(part).hasCopy())
+                .toList();
+    }
+
+    /** A pod without a copy of a state, or the first pod if all have one. */
+    int farthestFrom(int part) {
+        List<Integer> holders = holders(part);
+        return up().stream().filter(pod -> !holders.contains(pod)).findFirst().orElse(0);
+    }
+
+    /** The other running pods that have a copy of one of this pod's states. */
+    List<Integer> partners(int pod) {
+        return parts().mapToObj(this::holders)
+                .filter(holders -> holders.contains(pod))
+                .flatMap(List::stream)
+                .filter(other -> other != pod)
+                .distinct()
+                .toList();
+    }
+
+    private IntStream parts() {
+        return IntStream.range(0, running[up().get(0)].parts().size());
     }
 
     Pod pod(int pod) {
@@ -97,6 +135,7 @@ final class Pods implements AutoCloseable {
 
     void stop(int pod) {
         running[pod].stop().run();
+        running[pod] = null;
     }
 
     void replaceVolume(int pod) {
@@ -131,6 +170,23 @@ final class Pods implements AutoCloseable {
                 assertThat(running[pod].isReady()).as("pod %d is ready", pod).isTrue());
     }
 
+    /** Waits until nothing moves, and three of the running pods hold each state. */
+    void awaitCopies() {
+        repeat(() -> {
+            if (shape == Shape.FIVE_HOSTS) {
+                assertThat(cluster("placement", "--json")).as(() -> output).isZero();
+                assertThat(output).contains("\"settled\":true");
+            }
+            parts().forEach(part -> assertThat(holders(part)).as(() -> output).hasSize(Shape.COPIES));
+        });
+    }
+
+    /** Waits until a pod that has joined has its share of the states. */
+    void awaitShare(int pod) {
+        repeat(() -> assertThat(running[pod].parts()).as("pod %d", pod).anyMatch(Pod.Part::hasCopy));
+        awaitCopies();
+    }
+
     /** Writes the next number to every state. */
     void write(int pod) {
         written++;
@@ -142,8 +198,14 @@ final class Pods implements AutoCloseable {
             long[] found = new long[1];
             repeat(() -> found[0] = part.read());
             assertThat(found[0]).isEqualTo(written);
-            repeat(() -> part.assertTimersAlone(written));
         }
+        parts().forEach(part -> repeat(() -> {
+            List<Integer> holders = holders(part);
+            running[holders.contains(pod) ? pod : holders.get(0)]
+                    .parts()
+                    .get(part)
+                    .assertTimersAlone(written);
+        }));
         assertThat(published).hasSize(shape == Shape.STORE ? 0 : (int) written);
     }
 
@@ -197,6 +259,6 @@ final class Pods implements AutoCloseable {
     @Override
     public void close() {
         endHang();
-        IntStream.range(0, 3).filter(pod -> running[pod] != null).forEach(this::stop);
+        up().forEach(this::stop);
     }
 }

@@ -9,6 +9,7 @@ import dev.coracle.GroupType;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StopReason;
@@ -49,38 +50,24 @@ enum Shape {
     HOSTS {
         @Override
         Pod start(Options options) throws Exception {
-            GroupType<Long, Long, Highest> type = GroupType.of(
-                            "highest", group -> new Highest(options.endOfHang), Codec.int64(), Codec.int64())
-                    .catchUpEntries(1);
-            RaftHostBuilder builder = RaftHost.builder()
-                    .raftAddress(options.address)
-                    .dataDirectory(options.volume)
-                    .segmentBytes(SEGMENT_BYTES)
-                    .tickInterval(TICK)
-                    .requestTimeout(TIMEOUT)
-                    .snapshotBytesPerSecond(BYTES_PER_SECOND)
-                    .shards("numbers", type, 2)
-                    .publisher(Highest.NUMBERS, options.publisher)
-                    .group(Store.GROUP, Store.TYPE.catchUpEntries(1));
-            options.skipped.forEach(builder::skipEntry);
-            RaftHost host = (options.first.isEmpty()
-                            ? builder.founders(options.founders())
-                            : builder.members(options.first))
-                    .start();
-            Store store = Store.builder().requestTimeout(TIMEOUT).on(host);
-            List<Pod.Part> parts = new ArrayList<>();
-            for (String shard : List.of("numbers/0", "numbers/1")) {
-                parts.add(new MachinePart(
-                        () -> host.replica(shard, type).orElseThrow(),
-                        () -> host.status(shard).flatMap(GroupStatus::problem)));
-            }
-            parts.add(new StorePart(store));
-            return new Pod(host.id(), host::memberStatus, parts, () -> {
-                store.close();
-                host.close();
-            });
+            return startHost(options, false);
+        }
+    },
+    /** Each group has three replicas, so every pod shares its groups with only some others. */
+    FIVE_HOSTS {
+        @Override
+        int pods() {
+            return 5;
+        }
+
+        @Override
+        Pod start(Options options) throws Exception {
+            return startHost(options, true);
         }
     };
+
+    /** How many pods hold each state, on every shape. */
+    static final int COPIES = 3;
 
     private static final Duration TICK = Duration.ofMillis(30);
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -100,12 +87,51 @@ enum Shape {
             List<String> skipped,
             CompletableFuture<?> endOfHang,
             Publisher<Long> publisher) {
+        /** The first three pods, however many there are. */
         String[] founders() {
-            return addresses.toArray(String[]::new);
+            return addresses.subList(0, 3).toArray(String[]::new);
         }
     }
 
+    int pods() {
+        return COPIES;
+    }
+
     abstract Pod start(Options options) throws Exception;
+
+    private static Pod startHost(Options options, boolean placed) throws Exception {
+        GroupType<Long, Long, Highest> everywhere = GroupType.of(
+                        "highest", group -> new Highest(options.endOfHang), Codec.int64(), Codec.int64())
+                .catchUpEntries(1);
+        GroupType<Long, Long, Highest> type = placed ? everywhere.replicas(COPIES) : everywhere;
+        RaftHostBuilder builder = RaftHost.builder()
+                .raftAddress(options.address)
+                .dataDirectory(options.volume)
+                .segmentBytes(SEGMENT_BYTES)
+                .tickInterval(TICK)
+                .requestTimeout(TIMEOUT)
+                .snapshotBytesPerSecond(BYTES_PER_SECOND)
+                .shards("numbers", type, 2)
+                .publisher(Highest.NUMBERS, options.publisher)
+                .group(Store.GROUP, (placed ? Store.TYPE.replicas(COPIES) : Store.TYPE).catchUpEntries(1));
+        options.skipped.forEach(builder::skipEntry);
+        RaftHost host = (options.first.isEmpty()
+                        ? builder.founders(options.founders())
+                        : builder.members(options.first))
+                .start();
+        Store store = Store.builder().requestTimeout(TIMEOUT).on(host);
+        List<Pod.Part> parts = new ArrayList<>();
+        for (String shard : List.of("numbers/0", "numbers/1")) {
+            MachinePart local = new MachinePart(
+                    () -> host.replica(shard, type), () -> host.status(shard).flatMap(GroupStatus::problem));
+            parts.add(placed ? new PlacedPart(host.client(shard, type), local) : local);
+        }
+        parts.add(new StorePart(store));
+        return new Pod(host.id(), host::memberStatus, parts, () -> {
+            store.close();
+            host.close();
+        });
+    }
 
     private static Pod startMember(Highest machine, Options options) throws Exception {
         RaftBuilder<Long, Long, Highest> builder = Raft.builder(machine, Codec.int64(), Codec.int64());
@@ -115,7 +141,7 @@ enum Shape {
                 raft.id(),
                 raft::statusAsync,
                 List.of(new MachinePart(
-                        () -> raft,
+                        () -> Optional.of(raft),
                         () -> Optional.ofNullable(raft.stopped().getNow(null)).map(StopReason::text))),
                 raft::close);
     }
@@ -136,26 +162,36 @@ enum Shape {
         }
     }
 
-    private record MachinePart(Supplier<Raft<Long, Long, Highest>> replica, Supplier<Optional<String>> problem)
+    private record MachinePart(
+            Supplier<Optional<Raft<Long, Long, Highest>>> replica, Supplier<Optional<String>> problem)
             implements Pod.Part {
         @Override
         public void write(long number) {
-            replica.get().propose(number).join();
+            replica.get().orElseThrow().propose(number).join();
         }
 
         @Override
         public long read() {
-            return replica.get().read(Highest::highest).join();
+            return replica.get().orElseThrow().read(Highest::highest).join();
+        }
+
+        @Override
+        public boolean hasCopy() {
+            return replica.get().isPresent();
         }
 
         @Override
         public long readStale() {
-            return replica.get().read(Consistency.STALE, Highest::highest).join();
+            return replica.get()
+                    .orElseThrow()
+                    .read(Consistency.STALE, Highest::highest)
+                    .join();
         }
 
         @Override
         public void assertTimersAlone(long count) {
-            EffectsStatus effects = replica.get().effects().status().join();
+            EffectsStatus effects =
+                    replica.get().orElseThrow().effects().status().join();
             assertThat(effects.timers()).isEqualTo(count);
             assertThat(effects.backlogs()).isEmpty();
         }
@@ -163,6 +199,39 @@ enum Shape {
         @Override
         public Optional<String> whyStopped() {
             return problem.get();
+        }
+    }
+
+    /** A group that may run elsewhere, so that requests go through the host's client. */
+    private record PlacedPart(RaftClient<Long, Long> client, MachinePart local) implements Pod.Part {
+        @Override
+        public void write(long number) {
+            client.propose(number).join();
+        }
+
+        @Override
+        public long read() {
+            return client.query(0L).join();
+        }
+
+        @Override
+        public boolean hasCopy() {
+            return local.hasCopy();
+        }
+
+        @Override
+        public long readStale() {
+            return local.readStale();
+        }
+
+        @Override
+        public void assertTimersAlone(long count) {
+            local.assertTimersAlone(count);
+        }
+
+        @Override
+        public Optional<String> whyStopped() {
+            return local.whyStopped();
         }
     }
 
@@ -175,6 +244,11 @@ enum Shape {
         @Override
         public long read() {
             return store.map("numbers", Codec.int64()).get("highest").orElseThrow();
+        }
+
+        @Override
+        public boolean hasCopy() {
+            return store.member().isPresent();
         }
 
         /** The store has no stale reads, and this one needs a pod that has caught up too. */
