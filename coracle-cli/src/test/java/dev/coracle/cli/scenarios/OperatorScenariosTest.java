@@ -2,6 +2,7 @@ package dev.coracle.cli.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
 
 import java.nio.file.Path;
 import java.util.Collections;
@@ -16,12 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The manual's promises to operators, on every {@link Shape}. Timers are always pending. Snapshots travel slowly, so that a small state stands for a large
  * one. The store is exempt from the bugs of state machines, since it runs no code of the application.
+ *
+ * <p>The scenarios often wait, so they overlap. The class itself does not, since other classes replace the process's output and loggers.
  */
 @Tag("long")
 @Timeout(240)
@@ -51,6 +55,7 @@ class OperatorScenariosTest {
     /** upgrades.md, monitoring.md. */
     @ParameterizedTest
     @EnumSource
+    @Execution(CONCURRENT)
     void whileOnePodIsDownOrBehindNoneThatSharesAStateWithItMayStop(Shape shape) throws Exception {
         found(shape);
         int down = Collections.min(
@@ -92,6 +97,7 @@ class OperatorScenariosTest {
     /** kubernetes.md. */
     @ParameterizedTest
     @EnumSource
+    @Execution(CONCURRENT)
     void allVolumesAreReplacedOneAfterTheOther(Shape shape) throws Exception {
         found(shape);
         compact(pods.all());
@@ -110,6 +116,7 @@ class OperatorScenariosTest {
     /** membership.md, kubernetes.md. */
     @ParameterizedTest
     @EnumSource
+    @Execution(CONCURRENT)
     void aRemovedPodThatReturnsWithItsVolumeJoinsInThatStart(Shape shape) throws Exception {
         found(shape);
         pods.stop(2);
@@ -133,6 +140,7 @@ class OperatorScenariosTest {
 
     /** kubernetes.md. */
     @Test
+    @Execution(CONCURRENT)
     void aDrainedPodStaysEmptyWhenItRestartsAndIsRemovedAfterItsEnd() throws Exception {
         found(Shape.FIVE_HOSTS);
         pods.awaitStatus(0, "drain", "5");
@@ -152,6 +160,7 @@ class OperatorScenariosTest {
     /** backup-and-recovery.md. */
     @ParameterizedTest
     @EnumSource
+    @Execution(CONCURRENT)
     void aBackupFoundsANewClusterThatTheOthersJoin(Shape shape) throws Exception {
         found(shape);
         pods.blockPublishers();
@@ -184,6 +193,7 @@ class OperatorScenariosTest {
     /** monitoring.md. */
     @ParameterizedTest
     @EnumSource
+    @Execution(CONCURRENT)
     void theWarningOfEachStateReachesTheStatusAndLeavesPodsReady(Shape shape) throws Exception {
         found(shape);
         pods.pod(0).parts().forEach(part -> Pods.repeat(part::overfill));
@@ -200,6 +210,7 @@ class OperatorScenariosTest {
     /** state-machine-bugs.md. */
     @ParameterizedTest
     @EnumSource(names = "STORE", mode = EnumSource.Mode.EXCLUDE)
+    @Execution(CONCURRENT)
     void aCommandThatHangsIsReported(Shape shape) throws Exception {
         found(shape);
         int sender = pods.farthestFrom(0);
@@ -219,6 +230,7 @@ class OperatorScenariosTest {
     /** state-machine-bugs.md. */
     @ParameterizedTest
     @EnumSource(names = "STORE", mode = EnumSource.Mode.EXCLUDE)
+    @Execution(CONCURRENT)
     void aCommandThatThrowsIsSkippedAndTheSettingIsRemovedAgain(Shape shape) throws Exception {
         found(shape);
         int sender = pods.farthestFrom(0);
