@@ -171,6 +171,21 @@ class ReferenceTest {
         });
     }
 
+    /** Spring ignores a variable that names no property. */
+    @Test
+    void theVariablesOfTheStatefulSetOfHostsAreProperties() throws Exception {
+        Map<String, RecordComponent> properties = new TreeMap<>();
+        addProperties("coracle.", Class.forName("dev.coracle.spring.RaftProperties"), properties);
+        addProperties("coracle.host.", Class.forName("dev.coracle.spring.HostProperties"), properties);
+        String file = Files.readString(Path.of(System.getProperty("coracle.root"), "deploy", "hosts-kubernetes.yaml"));
+
+        assertThat(Page.matches(Pattern.compile("name: (CORACLE_\\w+)"), file))
+                .isNotEmpty()
+                .isSubsetOf(properties.keySet().stream()
+                        .map(name -> name.replaceAll("[.-]", "_").toUpperCase(Locale.ROOT))
+                        .toList());
+    }
+
     private static void addProperties(String prefix, Class<?> record, Map<String, RecordComponent> properties) {
         for (RecordComponent component : record.getRecordComponents()) {
             String name = prefix + dashed(component.getName());
