@@ -3,15 +3,21 @@ package dev.coracle.commands;
 import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.Usage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The members of a cluster as a table for people. */
 final class ClusterTable {
+    private static final int MAX_LIMITS = 20;
+
     private static final List<String> HEAD =
             List.of("NODE", "ADDRESS", "ROLE", "TERM", "LAST", "APPLIED", "BEHIND", "SNAPSHOT", "FREE", "VERSION");
 
@@ -72,14 +78,21 @@ final class ClusterTable {
                 .toList();
     }
 
-    /** One line for each limit of the state, as the member that has applied most reports it. */
+    /** One line for each limit of the state, as the member that has applied most reports it. Of hosts, which have different groups, the fullest. */
     static List<String> usage(List<MemberReport> reports) {
-        return reports.stream()
+        Map<String, Usage> byName = new LinkedHashMap<>();
+        reports.stream()
                 .filter(report -> !report.usage().isEmpty())
-                .max(Comparator.comparingLong(MemberReport::applied))
-                .stream()
-                .flatMap(report -> report.usage().stream())
-                .map(usage -> usage.name() + ": " + bytes(usage.usedBytes()) + " of " + bytes(usage.limitBytes()))
+                .sorted(Comparator.comparingLong(MemberReport::applied).reversed())
+                .limit(areHosts(reports) ? reports.size() : 1)
+                .forEach(report -> report.usage().forEach(usage -> byName.putIfAbsent(usage.name(), usage)));
+        Stream<Usage> shown = areHosts(reports)
+                ? byName.values().stream()
+                        .sorted(Comparator.comparingDouble(
+                                usage -> -(double) usage.usedBytes() / Math.max(1, usage.limitBytes())))
+                        .limit(MAX_LIMITS)
+                : byName.values().stream();
+        return shown.map(usage -> usage.name() + ": " + bytes(usage.usedBytes()) + " of " + bytes(usage.limitBytes()))
                 .toList();
     }
 
