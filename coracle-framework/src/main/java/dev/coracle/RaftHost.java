@@ -320,7 +320,14 @@ public final class RaftHost implements AutoCloseable {
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         CatalogueState catalogue = readCatalogue();
-        backup(catalogue, HostBackup.of(catalogue), out);
+        if (catalogue.hasAssignments()) {
+            // The client reads the list again, and a group may be deleted until then.
+            try (HostClient hosts = openClient()) {
+                hosts.backup(out);
+            }
+        } else {
+            backup(catalogue, HostBackup.of(catalogue), out);
+        }
     }
 
     /**

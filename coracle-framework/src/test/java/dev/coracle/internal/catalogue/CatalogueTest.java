@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CatalogueTest {
     private static final GroupTraits COUNTER = new GroupTraits("counter", "application", false);
@@ -154,10 +157,82 @@ class CatalogueTest {
         assertEquals(before.group("few"), catalogue.state().group("few"));
     }
 
+    private static CatalogueCommand create(String name, long firstKey) {
+        return new CatalogueCommand.Create(
+                new CatalogueCommand.Declare(List.of(new Declaration(name, 0, COUNTER, 0)), 9), Map.of(), firstKey);
+    }
+
+    private static CatalogueCommand dropped(String name, long id, long host, int voters) {
+        return new CatalogueCommand.Dropped(List.of(new CatalogueCommand.Dropped.Report(name, id, host, voters)));
+    }
+
+    /** Applies each command about the life of groups, and returns them. */
+    private List<CatalogueCommand> live() {
+        long key = sample().nextKey();
+        Founding founding = new Founding("copy", 0, 77, (key + 3) << 32 | 2, new Seed(key + 3, 0), 2);
+        List<CatalogueCommand> commands = List.of(
+                create("t", key),
+                new CatalogueCommand.Delete("carts", 2, false),
+                dropped("carts/0", 2, 1, 3),
+                new CatalogueCommand.Reserve(key + 3, 1),
+                new CatalogueCommand.Found(List.of(new Declaration("copy", 0, COUNTER, 0)), List.of(founding), 5));
+        commands.forEach(command -> assertEquals(Catalogue.ACCEPTED, catalogue.apply(command)));
+        return commands;
+    }
+
+    /** The files of {@code catalogue-3} were written when deletions were introduced. Never write them again. */
     @Test
-    void mutatedBytesAreReadOrRefused() {
+    void readsAndWritesItsFixturesWithDeletions() throws Exception {
+        List<CatalogueCommand> commands = live();
+        for (int i = 0; i < commands.size(); i++) {
+            assertEquals(commands.get(i), CatalogueCommand.CODEC.decode(fixture(3, "command-" + i)));
+        }
+        assertEquals(catalogue.state(), CatalogueState.decode(fixture(3, "snapshot")));
+        assertArrayEquals(fixture(3, "snapshot"), catalogue.state().encode());
+        assertEquals(1, catalogue.state().forClients().encode()[0]);
+    }
+
+    @Test
+    void lateCopiesBringNoDeletedGroupBack() {
+        List<CatalogueCommand> commands = live();
+        catalogue.apply(new CatalogueCommand.Delete("t", 4, true));
+        Stream.of(1L, 2L).forEach(host -> catalogue.apply(dropped("t", 4, host, 3)));
+        Stream.of(1L, 2L, 3L, 4L).forEach(host -> {
+            catalogue.apply(dropped("carts/0", 2, host, 3));
+            catalogue.apply(dropped("carts/1", 3, host, 3));
+        });
+        CatalogueState before = catalogue.state();
+        assertEquals(Map.of(), before.deletions().pending());
+
+        commands.forEach(catalogue::apply);
+        catalogue.apply(DECLARE);
+
+        assertEquals(before, catalogue.state());
+    }
+
+    @Test
+    void aNameIsHeldWhileOneReplicaMayBeTheOnlyVoter() {
+        voters(1L);
+        catalogue.apply(create("t", 1));
+        voters(1L, 2L, 3L);
+        catalogue.apply(new CatalogueCommand.Delete("t", 1, true));
+        catalogue.apply(dropped("t", 1, 2, 1));
+        catalogue.apply(dropped("t", 1, 3, 0));
+        assertEquals(
+                Catalogue.OUTDATED,
+                catalogue.apply(create("t", catalogue.state().nextKey())));
+
+        catalogue.apply(dropped("t", 1, 1, 1));
+        assertEquals(
+                Catalogue.ACCEPTED,
+                catalogue.apply(create("t", catalogue.state().nextKey())));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void mutatedBytesAreReadOrRefused(boolean withDeletions) {
         Mutations mutations = new Mutations("the catalogue", 1);
-        List<CatalogueCommand> commands = new ArrayList<>(assign());
+        List<CatalogueCommand> commands = new ArrayList<>(withDeletions ? live() : assign());
         commands.addAll(List.of(DECLARE, FORGET));
         mutations.read(catalogue.state().encode(), 3_000, 1 << 20, bytes -> {
             try {
