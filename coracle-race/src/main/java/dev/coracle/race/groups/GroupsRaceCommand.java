@@ -28,7 +28,8 @@ public final class GroupsRaceCommand implements Callable<Integer> {
         SINGLE,
         SIZE,
         BLOCKED,
-        GROW
+        GROW,
+        CREATE
     }
 
     @Spec
@@ -36,10 +37,10 @@ public final class GroupsRaceCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "PART",
-            description =
-                    "rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
-                            + " host of 256 groups needs, and how long its failover and its start take. blocked: the latency"
-                            + " of the other groups while eight state machines block. grow: from three hosts to six, with three replicas of each group. Default: all.")
+            description = "rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
+                    + " host of 256 groups needs, and how long its failover and its start take. blocked: the latency"
+                    + " of the other groups while eight state machines block. grow: from three hosts to six, with three replicas of each group."
+                    + " create: creating and deleting groups. Default: all.")
     private List<Part> parts = List.of(Part.values());
 
     @Mixin
@@ -65,6 +66,7 @@ public final class GroupsRaceCommand implements Callable<Integer> {
                     case SINGLE -> race.single();
                     case SIZE -> race.size();
                     case BLOCKED -> race.blocked();
+                    case CREATE -> new CreationRace(trials).run();
                     case GROW ->
                         new GrowthRace(trials, options.warmUp(), options.turn().multipliedBy(options.turns())).run();
                 };

@@ -1,0 +1,97 @@
+package dev.coracle.race.groups;
+
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.Rows;
+import dev.coracle.internal.planning.HostProfile;
+import dev.coracle.internal.planning.Planner;
+import dev.coracle.internal.planning.Survey;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Times what a creation and a deletion cost the catalogues of 32 hosts: choosing the hosts, applying the entries, and finding the
+ * changed rows. No replica runs, since the heartbeats of thousands would hide that cost.
+ */
+final class CatalogueCost {
+    private static final List<Long> HOSTS =
+            LongStream.rangeClosed(1, CatalogueState.MAX_HOSTS).boxed().toList();
+    private static final GroupTraits TRAITS = new GroupTraits("tenant", "", false);
+    private static final int TURNS = 21;
+    private static final int CYCLES = 200;
+
+    private final List<Catalogue> catalogues =
+            Stream.generate(Catalogue::new).limit(HOSTS.size()).toList();
+    private final Survey survey = new Survey(
+            HOSTS,
+            HOSTS.stream()
+                    .collect(Collectors.toMap(
+                            id -> id,
+                            id -> new HostProfile(
+                                    id, "", "", Map.of(TRAITS.type(), 3), "", Set.of(), Set.of(), List.of()))),
+            Map.of());
+
+    private CatalogueCost(int groups) {
+        catalogues.forEach(catalogue -> catalogue.follow(new ConfState(HOSTS, List.of(), List.of(), List.of(), false)));
+        IntStream.range(1, groups).forEach(number -> create());
+    }
+
+    /** The median microseconds with 20 groups, and with the most. The two take turns. */
+    static double[] compare() {
+        List<CatalogueCost> sizes = List.of(new CatalogueCost(20), new CatalogueCost(CatalogueState.MAX_GROUPS));
+        double[][] micros = new double[sizes.size()][TURNS];
+        for (int turn = 0; turn < TURNS; turn++) {
+            for (int size = 0; size < sizes.size(); size++) {
+                micros[size][turn] = sizes.get(size).time();
+            }
+        }
+        return Stream.of(micros)
+                .mapToDouble(turns -> DoubleStream.of(turns).sorted().toArray()[TURNS / 2])
+                .toArray();
+    }
+
+    private double time() {
+        long beginNanos = System.nanoTime();
+        for (int i = 0; i < CYCLES; i++) {
+            GroupRow row = create();
+            apply(new CatalogueCommand.Delete(row.name(), row.id(), true));
+            apply(new CatalogueCommand.Dropped(row.hosts().stream()
+                    .map(host -> new CatalogueCommand.Dropped.Report(row.name(), row.id(), host, 3))
+                    .toList()));
+        }
+        return (System.nanoTime() - beginNanos) / 1e3 / CYCLES;
+    }
+
+    private GroupRow create() {
+        CatalogueState state = catalogues.get(0).state();
+        String name = "tenant-" + state.nextGroup();
+        apply(new CatalogueCommand.Create(
+                new CatalogueCommand.Declare(List.of(new Declaration(name, 0, TRAITS, 0)), 1),
+                Map.of(name, new Planner(state, survey, Set.of()).placeNow(name, TRAITS.type(), 3)),
+                state.nextKey()));
+        return catalogues.get(0).state().require(name);
+    }
+
+    private void apply(CatalogueCommand command) {
+        byte[] entry = CatalogueCommand.CODEC.encode(command);
+        for (Catalogue catalogue : catalogues) {
+            Rows before = catalogue.state().groups();
+            String result = catalogue.apply(CatalogueCommand.CODEC.decode(entry));
+            if (!result.equals(Catalogue.ACCEPTED)
+                    || catalogue.state().groups().changedSince(before).size() > 1) {
+                throw new IllegalStateException(command + " has ended with \"" + result + "\"");
+            }
+        }
+    }
+}
