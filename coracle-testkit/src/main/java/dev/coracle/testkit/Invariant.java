@@ -249,6 +249,15 @@ public enum Invariant {
     /** With three zones, each group with a number of replicas goes on without any one of them. */
     ZONES_ARE_DISPENSABLE,
 
-    /** A host keeps no files of a replica that has moved away. */
-    MOVES_LEAVE_NOTHING
+    /** A host keeps no files of a replica that has moved away, or whose group was deleted. */
+    MOVES_LEAVE_NOTHING,
+
+    /** A group acknowledges nothing once a successor has its name, or it has been recovered. */
+    ENDED_GROUPS_ARE_SILENT,
+
+    /** No client reaches a successor of its group. No message is applied twice, or returned by a group that keeps it. */
+    SUCCESSORS_ARE_APART,
+
+    /** A group that was created or restored at run time keeps what it has acknowledged, and each message arrives or is returned. */
+    CREATED_GROUPS_KEEP_ALL
 }

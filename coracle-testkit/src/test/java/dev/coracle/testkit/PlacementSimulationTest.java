@@ -11,7 +11,18 @@ import org.junit.jupiter.api.Test;
 class PlacementSimulationTest {
     /** The calls of hosts and their clients that only this simulation makes. */
     static final Set<String> CALLS = Set.of(
+            "HostClient.create/2",
+            "HostClient.delete/1",
             "HostClient.drain/1",
+            "HostClient.planRecovery/1",
+            "HostClient.recover/1",
+            "HostClient.repair/2",
+            "HostClient.restore/1",
+            "RaftHost.create/2",
+            "RaftHost.delete/1",
+            "RaftHost.repair/1",
+            "RaftHost.replicas/0",
+            "RaftHost.types/0",
             "HostClient.move/3",
             "HostClient.pauseMoves/0",
             "HostClient.placement/0",

@@ -60,6 +60,13 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     private final Set<Long> startedIds = new HashSet<>();
     private CatalogueChecker catalogueChecker;
 
+    /** Hears of the start of each replica whose group no host declares. */
+    public interface CreatedGroups {
+        void onStart(int host, World.Replica replica, StateMachine<?, ?> machine);
+    }
+
+    private @Nullable CreatedGroups createdGroups;
+
     /** Creates a cluster in which no host runs yet. {@code settings} adjusts each host's builder before each start. */
     public HostCluster(Processes processes, BiConsumer<Host, RaftHostBuilder> settings) {
         super(processes, Codec.bytes(), Codec.bytes());
@@ -80,6 +87,10 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     public void declare(String name, int shards, Function<Host, GroupType<?, ?, ?>> types) {
         declared.add(new Declared(name, shards, types));
         groupNames(name, shards).forEach(each -> groups.add(group(each)));
+    }
+
+    public void setAtCreatedGroup(CreatedGroups listener) {
+        createdGroups = listener;
     }
 
     /** Returns the names of the groups of a declaration. */
@@ -287,6 +298,10 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         @SuppressWarnings("unchecked") // The group's type has made the machine.
         public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
                 World.Replica replica, StateMachine<C, R> machine) {
+            if (createdGroups != null && !byName.containsKey(replica.group())) {
+                createdGroups.onStart(host, replica, machine);
+                return machine;
+            }
             catalogueChecker.onStart(replica);
             return ((HostedGroup<C, R>) group(replica.group())).onStart(host, replica, machine);
         }

@@ -309,7 +309,7 @@ final class HostInspections {
     private void checkMoved(int moved) {
         require(
                 Invariant.LEADERS_SPREAD,
-                moved >= 0 && moved <= cluster.hostedGroups().size(),
+                moved >= 0 && moved <= cluster.hostedGroups().size() + TenantTrial.NAMES.size(),
                 moved + " leaders are said to have moved");
     }
 
@@ -340,7 +340,9 @@ final class HostInspections {
 
     private void checkStatus(HostStatus status) {
         checkMembers(status.hosts());
-        status.groups().forEach(this::checkStatus);
+        status.groups().stream()
+                .filter(group -> !Tenant.TYPES.containsKey(group.type()))
+                .forEach(this::checkStatus);
     }
 
     private void checkStatus(GroupStatus status) {

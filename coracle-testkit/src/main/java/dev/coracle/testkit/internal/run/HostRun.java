@@ -98,7 +98,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         this.workloads = workloads;
         plan = options.plan();
         random = new SplittableRandom(seed);
-        PlacementTrial trial = places ? new PlacementTrial(random.split()) : null;
+        PlacementTrial trial = places ? new PlacementTrial(random.split(), this::violated) : null;
         placement = trial;
         int count =
                 options.hosts() > 0 ? options.hosts() : trial != null ? trial.hosts() : random.nextInt(6) == 0 ? 5 : 3;
@@ -166,6 +166,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         moves = trial == null ? null : trial.on(cluster, operator, steps, nemesis::isInTrial);
         triesStaleName = !places && options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         sendsHarmfulRequest = !places && options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
+    }
+
+    private void violated(Invariant invariant, String text) {
+        processes.violated(invariant, text);
     }
 
     private void declare(String name, int shards, boolean onDisk, boolean isService) {

@@ -9,6 +9,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.base.ViolationSink;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.Operator;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the groups of a run numbers of replicas and its hosts zones. During the faults it acts as an operator who moves replicas,
- * pauses the moves, drains hosts and changes a number. Afterwards it checks where the replicas have come to rest.
+ * pauses the moves, drains hosts and changes a number. Most runs also have a {@link TenantTrial}. Afterwards it checks where the replicas have come to rest.
  */
 final class PlacementTrial {
     private static final List<Integer> HOSTS = List.of(3, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 9);
@@ -58,6 +59,9 @@ final class PlacementTrial {
     private final int hosts;
     private final int zones;
 
+    /** Null in a run whose groups are all declared. */
+    private final @Nullable TenantLedger ledger;
+
     /** The number of replicas that starting hosts want for each declaration; 0 for one on every host. */
     private final Map<String, Integer> wishes = new TreeMap<>();
 
@@ -70,9 +74,15 @@ final class PlacementTrial {
     private boolean over;
 
     PlacementTrial(SplittableRandom random) {
+        this(random, null);
+    }
+
+    /** @param violations null for a run without tenants */
+    PlacementTrial(SplittableRandom random, @Nullable ViolationSink violations) {
         this.random = random;
         hosts = HOSTS.get(random.nextInt(HOSTS.size()));
         zones = List.of(0, 2, 3, 3).get(random.nextInt(4));
+        ledger = violations == null || random.nextInt(4) == 0 ? null : new TenantLedger(violations);
     }
 
     /** The number of hosts with which the run should begin. */
@@ -88,6 +98,9 @@ final class PlacementTrial {
     void configure(int host, RaftHostBuilder builder) {
         if (zones > 0) {
             builder.zone(zoneOf(host));
+        }
+        if (ledger != null) {
+            Tenant.TYPES.keySet().forEach(type -> builder.type(Tenant.type(type, ledger)));
         }
         if (upgraded != null) {
             upgraded.add(host);
@@ -121,6 +134,7 @@ final class PlacementTrial {
         private final RunSteps steps;
         private final BooleanSupplier isInTrial;
         private final RemoteClient<HostClient> remote;
+        private final @Nullable TenantTrial tenants;
 
         /** Whether the cluster has had fewer voters than a group should have replicas. */
         private boolean wasShort;
@@ -134,6 +148,9 @@ final class PlacementTrial {
             this.steps = steps;
             this.isInTrial = isInTrial;
             remote = new HostGateways(cluster).remote();
+            tenants = ledger == null
+                    ? null
+                    : new TenantTrial(cluster, operator, new HostGateways(cluster).remote(), ledger, random.split());
         }
 
         void begin() {
@@ -157,6 +174,9 @@ final class PlacementTrial {
                 });
             }
             actLater();
+            if (tenants != null) {
+                tenants.actLater();
+            }
         }
 
         private void actLater() {
@@ -288,6 +308,9 @@ final class PlacementTrial {
                 CompletableFuture<?> resumed = call("resumeMoves/0", HostClient::resumeMoves);
                 mayBePaused =
                         !processes.runUntilDone(resumed, CALL_LIMIT) || resumed.isCompletedExceptionally() || !isAlone;
+            }
+            if (tenants != null) {
+                tenants.end();
             }
         }
 

@@ -1,0 +1,410 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.GroupRestore;
+import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftHost;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates, uses, deletes, repairs, recovers and restores {@link Tenant}s during the faults of a {@link PlacementTrial}. Afterwards it
+ * reads them all, and deletes them, so that the trial can check that nothing is left.
+ */
+final class TenantTrial {
+    /** The names that are used again and again. They get the messages. */
+    private static final List<String> REUSED = List.copyOf(Tenant.TYPES.keySet());
+
+    /** Sends the messages, and is the source of the backups. */
+    private static final String HUB = "hub";
+
+    private static final String COPY = "copy";
+
+    /** Its replicas are broken, and repaired or recovered. */
+    private static final String FRAGILE = "fragile";
+
+    static final List<String> NAMES =
+            Stream.concat(REUSED.stream(), Stream.of(HUB, COPY, FRAGILE)).toList();
+    private static final Duration CALL_LIMIT = Timing.REQUEST_TIMEOUT.multipliedBy(2);
+
+    /** A client of a group, and the ids of the groups that have answered it. */
+    private record Handle(SimProcess process, RaftClient<String, String> client, Set<Long> groups) {}
+
+    private final HostCluster cluster;
+    private final Processes processes;
+    private final Operator operator;
+    private final RemoteClient<HostClient> remote;
+    private final TenantLedger ledger;
+    private final SplittableRandom random;
+    private final Map<String, Handle> handles = new HashMap<>();
+    private final Set<String> sent = new TreeSet<>();
+    private final Set<Long> hostIds = new HashSet<>();
+    private int marks;
+    private boolean restoring;
+    private boolean over;
+
+    /** Whether a disk was damaged or a host removed. The operator guards only the majorities of the declared groups. */
+    private boolean mayHaveLostMajorities;
+
+    TenantTrial(
+            HostCluster cluster,
+            Operator operator,
+            RemoteClient<HostClient> remote,
+            TenantLedger ledger,
+            SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.operator = operator;
+        this.remote = remote;
+        this.ledger = ledger;
+        this.random = random;
+        cluster.setAtCreatedGroup((host, replica, machine) -> {
+            // Returns are timers, which follow the calendar of whoever leads.
+            processes.host(host).synchronizeCalendar();
+            ((Tenant) machine).onStart(replica);
+        });
+    }
+
+    void actLater() {
+        processes.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> {
+            noteLosses();
+            if (!over) {
+                act(random.nextInt(processes.hosts()), NAMES.get(random.nextInt(NAMES.size())));
+                actLater();
+            }
+        });
+    }
+
+    private void noteLosses() {
+        List<Long> members = operator.members().stream().map(Member::id).toList();
+        hostIds.addAll(members);
+        mayHaveLostMajorities |= operator.lostId() != 0
+                || (!members.isEmpty() && !members.containsAll(hostIds))
+                || IntStream.range(0, processes.hosts()).anyMatch(cluster::isDamaged);
+    }
+
+    private void act(int host, String name) {
+        RaftHost started = cluster.host(host);
+        if (started == null) {
+            return;
+        }
+        String reused = REUSED.get(random.nextInt(REUSED.size()));
+        switch (random.nextInt(16)) {
+            case 0, 1, 2 -> create(host, started, name);
+            case 3, 4 -> {
+                CompletableFuture<?> deleted = random.nextBoolean()
+                        ? cluster.call(host, "RaftHost.delete/1", () -> started.delete(reused))
+                        : call("delete/1", client -> client.delete(reused));
+                onSuccess(deleted, found -> create(host, started, reused));
+            }
+            case 5 -> query(handle(host, name));
+            case 6, 7, 8 -> send(handle(host, HUB), reused);
+            case 9 -> restore();
+            case 10 -> breakReplicas();
+            case 11 -> tend(host);
+            default -> put(handle(host, name));
+        }
+    }
+
+    private void create(int host, RaftHost started, String name) {
+        GroupType<String, String, Tenant> type = typeOf(name);
+        CompletableFuture<?> created = random.nextBoolean() && started.equals(cluster.host(host))
+                ? cluster.call(host, "RaftHost.create/2", () -> started.create(name, type))
+                : call("create/2", client -> client.create(name, type));
+        // A host that is cut off may still run the predecessor.
+        onSuccess(created, done -> IntStream.range(0, processes.hosts()).forEach(each -> put(handle(each, name))));
+    }
+
+    private GroupType<String, String, Tenant> typeOf(String name) {
+        return Tenant.type(Tenant.typeOf(name), ledger);
+    }
+
+    /** A client on a host, or the remote one; often one from earlier. Null if the host does not run, or knows no such group. */
+    private @Nullable Handle handle(int host, String name) {
+        boolean isRemote = random.nextInt(4) == 0;
+        String place = (isRemote ? "remote" : host) + " " + name;
+        Handle old = handles.get(place);
+        RaftHost started = cluster.host(host);
+        if (old != null && !old.process.hasEnded() && random.nextInt(3) == 0) {
+            return old;
+        } else if (isRemote) {
+            handles.put(place, new Handle(remote.process(), remote.get().client(name, typeOf(name)), new HashSet<>()));
+        } else if (started != null && started.groups().containsKey(name)) {
+            handles.put(
+                    place, new Handle(processes.process(host), started.client(name, typeOf(name)), new HashSet<>()));
+        } else {
+            return null;
+        }
+        return handles.get(place);
+    }
+
+    private void put(@Nullable Handle handle) {
+        String mark = "mark-" + marks++;
+        var unused = ask(handle, client -> client.propose(mark), ledger.beforeCommand(mark));
+    }
+
+    private void send(@Nullable Handle hub, String recipient) {
+        String message = "message-" + marks++;
+        var unused =
+                ask(hub, client -> client.propose("send " + recipient + " " + message), answer -> sent.add(message));
+    }
+
+    private void query(@Nullable Handle handle) {
+        var unused = ask(handle, client -> client.query(""), ledger.beforeQuery());
+    }
+
+    private CompletableFuture<String> ask(
+            @Nullable Handle handle,
+            Function<RaftClient<String, String>, CompletableFuture<String>> request,
+            Consumer<Tenant.Answer> check) {
+        if (handle == null) {
+            return CompletableFuture.failedFuture(new IOException("there is no client"));
+        }
+        CompletableFuture<String> result = cluster.calls()
+                .make(handle.process, "a tenant's request", CALL_LIMIT, () -> request.apply(handle.client));
+        onSuccess(result, text -> {
+            Tenant.Answer answer = Tenant.Answer.of(text);
+            handle.groups.add(answer.group());
+            if (handle.groups.size() > 1) {
+                processes.violated(
+                        Invariant.SUCCESSORS_ARE_APART,
+                        "one client has reached the groups " + new TreeSet<>(handle.groups));
+            }
+            check.accept(answer);
+        });
+        return result;
+    }
+
+    /** Restores a backup of the hub as its copy, which must then have all that the hub had acknowledged. */
+    private void restore() {
+        if (restoring) {
+            return;
+        }
+        restoring = true;
+        HostClient client = remote.get();
+        Set<String> expected = ledger.marksOf(HUB);
+        List<Long> earlier = ledger.clustersOf(COPY);
+        CompletableFuture<List<String>> restored = cluster.calls()
+                .block(remote.process(), "HostClient.restore/1", Timing.RECOVERY_LIMIT, () -> {
+                    ByteArrayOutputStream backup = new ByteArrayOutputStream();
+                    client.backupGroup(HUB, backup);
+                    return client.restore(GroupRestore.ofGroup(
+                                    COPY, Tenant.typeOf(COPY), new ByteArrayInputStream(backup.toByteArray()))
+                            .replacing());
+                });
+        onSuccess(restored, names -> {
+            List<Long> added = ledger.clustersOf(COPY).stream()
+                    .filter(id -> !earlier.contains(id))
+                    .toList();
+            // A creation, or an earlier restore, may have taken effect meanwhile.
+            if (added.size() == 1) {
+                ledger.require(added.get(0), expected);
+            }
+        });
+        var unused = restored.whenComplete((names, failure) -> restoring = false);
+    }
+
+    /** Makes one or two replicas fail at their files, and then repairs one or recovers their group. */
+    private void breakReplicas() {
+        int left = 1 + random.nextInt(2);
+        for (int host = 0; host < processes.hosts() && left > 0; host++) {
+            RaftHost started = cluster.host(host);
+            Raft<?, ?, ?> replica = started == null ? null : started.replicas().get(FRAGILE);
+            if (started != null && replica != null && replica.leader().isPresent()) {
+                left--;
+                SimProcess process = processes.process(host);
+                ledger.breakReplica(replica.clusterId(), replica.id());
+                onSuccess(
+                        cluster.call(host, "Raft.snapshot/0", replica::snapshot),
+                        index -> process.start(() -> {
+                            replica.close();
+                            var unused = started.restart(FRAGILE);
+                        }));
+            }
+        }
+    }
+
+    /** Does for a host's stopped tenants what an operator would. */
+    private void tend(int host) {
+        RaftHost started = cluster.host(host);
+        if (started == null) {
+            return;
+        }
+        cluster.calls().note("RaftHost.replicas/0");
+        cluster.calls().note("RaftHost.types/0");
+        if (!started.types().containsAll(Tenant.TYPES.keySet())) {
+            processes.violated(Invariant.OWN_INVARIANTS, "host " + host + " has only the types " + started.types());
+        }
+        onSuccess(
+                cluster.calls()
+                        .make(processes.process(host), "RaftHost.statusAsync/0", CALL_LIMIT, started::statusAsync),
+                status -> status.groups().stream()
+                        .filter(group -> NAMES.contains(group.name()) && group.state() == GroupStatus.State.STOPPED)
+                        .forEach(group -> mend(host, started, group)));
+    }
+
+    private void mend(int host, RaftHost started, GroupStatus group) {
+        String name = group.name();
+        String problem = group.problem().orElse("");
+        if (problem.contains("Check$")
+                || problem.contains("IllegalStateException")
+                || problem.contains("NullPointerException")) {
+            noteLosses();
+            if (!mayHaveLostMajorities) {
+                processes.violated(Invariant.OWN_INVARIANTS, "host " + host + ": " + problem);
+            }
+        }
+        if (!started.equals(cluster.host(host))) {
+            return;
+        }
+        int way = random.nextInt(name.equals(FRAGILE) ? 4 : 3);
+        if (way == 0) {
+            var unused = cluster.call(host, "RaftHost.repair/1", () -> started.repair(name));
+        } else if (way == 1) {
+            var unused = call("repair/2", client -> client.repair(name, started.id()));
+        } else if (way == 2 && !name.equals(FRAGILE)) {
+            cluster.calls().run(processes.process(host), "RaftHost.restart/1", () -> {
+                var unused = started.groups().containsKey(name) ? started.restart(name) : null;
+            });
+        } else {
+            recover();
+        }
+    }
+
+    private void recover() {
+        List<Long> earlier = ledger.clustersOf(FRAGILE);
+        onSuccess(
+                call("planRecovery/1", client -> client.planRecovery(FRAGILE)),
+                plan -> onSuccess(call("recover/1", client -> client.recover(FRAGILE)), done -> {
+                    processes.note("recovered: " + done.text());
+                    ledger.end(earlier);
+                }));
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> call(
+            String name, Function<HostClient, CompletableFuture<T>> request) {
+        if (over || random.nextInt(8) == 0) {
+            // The only host that it knows may have gone for good.
+            remote.discardIfUnanswered();
+        }
+        HostClient client = remote.get();
+        return cluster.calls().make(remote.process(), "HostClient." + name, CALL_LIMIT, () -> request.apply(client));
+    }
+
+    private <T extends @Nullable Object> void onSuccess(CompletableFuture<T> call, Consumer<T> next) {
+        cluster.calls().onEnd(call, next, failure -> {});
+    }
+
+    // ---- after the faults
+
+    /** Reads all tenants, requires that each message has arrived or was returned, and deletes them. */
+    void end() {
+        over = true;
+        await(() -> cluster.calls().pending().stream()
+                .noneMatch(name -> name.matches(".*\\.(restore/1|create/2|delete/1|recover/1)")));
+        Set<String> kept = new TreeSet<>();
+        for (String name : REUSED) {
+            read(name).ifPresent(answer -> kept.addAll(answer.marks()));
+            delete(name);
+        }
+        Stream.of(COPY, FRAGILE).forEach(this::read);
+        Predicate<String> isSettled =
+                message -> ledger.wasApplied(message) || ledger.wasApplied(TenantLedger.returnOf(message));
+        if (read(HUB).isPresent() && !await(() -> sent.stream().allMatch(isSettled)) && !mayHaveLostMajorities) {
+            throw new Violation(
+                    Invariant.CREATED_GROUPS_KEEP_ALL,
+                    "these have neither arrived nor come back: "
+                            + sent.stream().filter(isSettled.negate()).toList() + ": " + cluster,
+                    null);
+        }
+        kept.removeIf(mark -> !ledger.wasApplied(TenantLedger.returnOf(mark)));
+        RunSteps.require(
+                Invariant.SUCCESSORS_ARE_APART,
+                kept.isEmpty(),
+                kept + " were returned, and a group that was not deleted had them");
+        Stream.of(HUB, COPY, FRAGILE).forEach(this::delete);
+    }
+
+    /** Empty if there is no such group, or it may have lost its majority. */
+    private Optional<Tenant.Answer> read(String name) {
+        // Its last sound replica may have been broken, and the seed of a restore that has failed may be gone.
+        boolean mustAnswer = !name.equals(FRAGILE) && !name.equals(COPY);
+        AtomicReference<CompletableFuture<String>> last = new AtomicReference<>();
+        int[] tries = {0};
+        boolean ended = await(() -> {
+            remote.discardIfUnanswered();
+            Handle fresh = new Handle(remote.process(), remote.get().client(name, typeOf(name)), new HashSet<>());
+            last.set(ask(fresh, client -> client.query(""), ledger.beforeQuery()));
+            String failure = outcome(last.get());
+            return failure.isEmpty()
+                    || failure.contains("there is no group")
+                    || (++tries[0] > 2 && (mayHaveLostMajorities || !mustAnswer));
+        });
+        RunSteps.require(Invariant.RECOVERY, ended, name + " does not answer: " + outcome(last.get()) + ": " + cluster);
+        return outcome(last.get()).isEmpty()
+                ? Optional.of(Tenant.Answer.of(last.get().join()))
+                : Optional.empty();
+    }
+
+    private void delete(String name) {
+        AtomicReference<String> failure = new AtomicReference<>("");
+        boolean deleted =
+                await(() -> failure.updateAndGet(last -> outcome(call("delete/1", client -> client.delete(name))))
+                        .isEmpty());
+        RunSteps.require(Invariant.RECOVERY, deleted, name + " cannot be deleted: " + failure + ": " + cluster);
+    }
+
+    /** Waits for a call, and returns its failure or the empty string. */
+    private String outcome(CompletableFuture<?> call) {
+        return processes.runUntilDone(call, CALL_LIMIT.multipliedBy(2))
+                ? call.handle((result, failure) -> failure == null ? "" : failure.toString())
+                        .join()
+                : "no answer";
+    }
+
+    /** Lets the operator mend the cluster until a condition holds, or it is too late. */
+    private boolean await(BooleanSupplier condition) {
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        while (!condition.getAsBoolean()) {
+            if (processes.time().compareTo(end) > 0) {
+                return false;
+            }
+            noteLosses();
+            operator.repair();
+            IntStream.range(0, processes.hosts()).forEach(this::tend);
+            processes.run(RunSteps.STEP);
+        }
+        return true;
+    }
+}
