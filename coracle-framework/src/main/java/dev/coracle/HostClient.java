@@ -424,7 +424,6 @@ public final class HostClient implements AutoCloseable {
     @Override
     public void close() {
         calls.close();
-        root.close();
         groups.close();
     }
 }

@@ -22,12 +22,18 @@ import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,6 +103,9 @@ public final class GroupClients {
     /** Guarded by itself. */
     private final Map<ExpectedGroup, Group> groups = new LinkedHashMap<>();
 
+    /** The ways that were replaced or forgotten, and may still be in use. Guarded by {@link #groups}. */
+    private final Deque<WeakReference<RemoteRoute>> former = new ArrayDeque<>();
+
     /** @param root has the route to the hosts' root group */
     public GroupClients(ClientOrigin root, World.Worker worker, long maxPendingBytes, Duration timeout) {
         this.root = root;
@@ -149,6 +158,7 @@ public final class GroupClients {
     private Group current(ExpectedGroup expected, long maxEntryBytes, Predicate<GroupLocator> isOutdated) {
         Group known = groups.get(expected);
         if (known == null || known.locator.isDeleted() || isOutdated.test(known.locator)) {
+            Optional.ofNullable(known).ifPresent(this::retire);
             known = newGroup(expected, maxEntryBytes);
             groups.put(expected, known);
         }
@@ -158,9 +168,22 @@ public final class GroupClients {
     /** Lets later calls find a group or a set of shards anew, since the name may have changed hands. */
     public void forget(String name) {
         synchronized (groups) {
-            groups.keySet()
-                    .removeIf(expected -> GroupNames.setOf(expected.name()).equals(name));
+            groups.keySet().stream()
+                    .filter(expected -> GroupNames.setOf(expected.name()).equals(name))
+                    .toList()
+                    .forEach(expected -> retire(Objects.requireNonNull(groups.remove(expected))));
         }
+    }
+
+    /** Also looks at two earlier ones, so that those which were collected do not pile up. */
+    private void retire(Group group) {
+        for (int i = 0; i < 2 && !former.isEmpty(); i++) {
+            WeakReference<RemoteRoute> oldest = former.remove();
+            if (oldest.get() != null) {
+                former.add(oldest);
+            }
+        }
+        former.add(new WeakReference<>(group.route));
     }
 
     private Group newGroup(ExpectedGroup expected, long maxEntryBytes) {
@@ -185,13 +208,21 @@ public final class GroupClients {
         return root.route().nanoTime();
     }
 
-    /** Fails all requests, after the root's route has been closed. */
+    /** Closes the root's route, and fails all requests. */
     public void close() {
+        // First, since only the root's timer may still hold a former route that has requests.
+        List<RemoteRoute> earlier = routes();
+        root.close();
         timer.close();
-        List<Group> all;
+        Stream.concat(earlier.stream(), routes().stream()).distinct().forEach(RemoteRoute::close);
+    }
+
+    private List<RemoteRoute> routes() {
         synchronized (groups) {
-            all = List.copyOf(groups.values());
+            return Stream.concat(
+                            groups.values().stream().map(group -> group.route),
+                            former.stream().flatMap(reference -> Stream.ofNullable(reference.get())))
+                    .toList();
         }
-        all.forEach(group -> group.route.close());
     }
 }
