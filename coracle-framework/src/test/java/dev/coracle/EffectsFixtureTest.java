@@ -59,4 +59,24 @@ class EffectsFixtureTest {
                     () -> host.shards("s", Scripted.TYPE).of("k").query("got").join() == 5);
         }
     }
+
+    /**
+     * The file {@code effects-2/backup} was written when bindings were introduced. The snapshot of {@code a} has one to {@code t}, and
+     * the entries behind it bind and abandon {@code gone}. Never write it again.
+     */
+    @Test
+    void itsBindingsAreMadeAgain(@TempDir Path directory) throws Exception {
+        try (Hosts hosts = new Hosts(directory);
+                InputStream backup = EffectsFixtureTest.class.getResourceAsStream("/effects-2/backup")) {
+            StoppedHost.restore(hosts.directory(1), StoppedHost.Source.host(backup));
+            RaftHost host = hosts.start(1, hosts.alone(1).clusterName("fixture").type(Scripted.TYPE));
+
+            assertThat(host.client("a", Scripted.TYPE).query("returned by gone").join())
+                    .isOne();
+            host.client("a", Scripted.TYPE).propose("send t - hello").join();
+            until(
+                    "the next message",
+                    () -> host.client("t", Scripted.TYPE).query("hello").join() == 2);
+        }
+    }
 }

@@ -221,4 +221,25 @@ class RepairAndRestoreTest {
     private static GroupRestore from(byte[] backup) {
         return GroupRestore.ofHosts(new ByteArrayInputStream(backup));
     }
+
+    @Test
+    void aStateOnDiskIsRestoredAndItsMessagesGoOn() throws Exception {
+        hosts.startThree(host -> host.group("disk", EffectsFixtureTest.ON_DISK).group("later", Scripted.TYPE));
+        RaftClient<String, Long> disk = client.client("disk", EffectsFixtureTest.ON_DISK);
+        disk.propose("send later - hello").join();
+        IntStream.rangeClosed(1, 3)
+                .forEach(host ->
+                        hosts.get(host).replica("disk").orElseThrow().snapshot().join());
+        byte[] backup = backup();
+        disk.propose("send later - hello again").join();
+
+        client.restore(from(backup).replacing());
+
+        Stream.of("disk", "later").forEach(this::awaitThreeVoters);
+        disk.propose("send later - bye").join();
+        RaftClient<String, Long> later = client.client("later", Scripted.TYPE);
+        until("the next message", () -> later.query("bye").join() == 1);
+        assertThat(List.of(disk.query("send").join(), later.query("hello").join()))
+                .containsExactly(2L, 1L);
+    }
 }

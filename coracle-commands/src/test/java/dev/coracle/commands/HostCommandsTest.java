@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -222,6 +223,38 @@ class HostCommandsTest {
             assertThat(second.replica("audit")).isPresent();
             assertThat(run("cluster", "placement", at, "--json")).as(output).isZero();
             assertThat(output).contains("{\"name\":\"audit\",\"replicas\":1,\"leader\":\"2\",\"hosts\":[\"2\"]}");
+        }
+    }
+
+    @Test
+    void aGroupIsCreatedCopiedAndDeleted(@TempDir Path root) throws Exception {
+        try (RaftHost host = start(root.resolve("host"))) {
+            String at = "--at=" + host.raftAddress();
+            assertThat(run("cluster", "create", at, "t", "--type=orders"))
+                    .as(output)
+                    .isZero();
+            assertThat(run("cluster", "backup", at, root + "/all")).as(output).isZero();
+            assertThat(run("cluster", "restore-groups", at, root + "/all", "--group=t", "--as=copy"))
+                    .as(output)
+                    .isZero();
+            assertThat(run("cluster", "delete", at, "t", "--yes")).as(output).isZero();
+            assertThat(host.groups()).containsOnlyKeys("carts/0", "carts/1", "copy");
+
+            Map.of(
+                            List.of("create", "a b", "--type=orders"), "must have 1 to 100",
+                            List.of("delete", "t", "--yes"), "there is no group",
+                            List.of("delete", "carts", "--yes"), "is declared by the hosts [1]",
+                            List.of("repair", "copy", "--on=1"), "has not stopped",
+                            List.of("recover-group", "none", "--yes"), "there is no such group",
+                            List.of("restore-groups", root + "/all"), "or replace it",
+                            List.of("restore-groups", root + "/host/cluster"), "needs --as and --type")
+                    .forEach((arguments, reason) -> {
+                        String[] line = Stream.of(List.of("cluster"), arguments, List.of(at))
+                                .flatMap(List::stream)
+                                .toArray(String[]::new);
+                        assertThat(run(line)).as(output).isNotZero();
+                        assertThat(output).contains(reason).doesNotContain("Exception");
+                    });
         }
     }
 }

@@ -133,6 +133,9 @@ class ReleasedPlacementTest {
             Await.until(
                     "even shares",
                     () -> upgraded.placement().join().hosts().stream().allMatch(host -> host.replicas() == 3));
+            // Older clients must still read the catalogue after this.
+            client.create("t", Old.SUM).join();
+            client.delete("t").join();
         }
         Process oldClient = Released.start(release, Old.class, addresses.get(0));
         processes.add(oldClient);

@@ -9,11 +9,15 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -168,6 +172,41 @@ class HostMonitoringTest {
             assertThat(new StatusPage(first, own).get(StatusPage.DATA).join().body())
                     .contains("\"zone\":\"south\",\"replicas\":1,")
                     .doesNotContain("survives");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aRegisteredTypeHasMetersWhoseCountersSurviveADeletion(@TempDir Path directory) throws Exception {
+        GroupType<Long, Long, Sum> tenant = type("tenant");
+        try (RaftHost other = RaftHost.builder()
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory.resolve("other"))
+                .segmentBytes(1 << 20)
+                .type(tenant)
+                .start()) {
+            new RaftMetrics(other, new MemberObserver()).bindTo(registry);
+            Gauge groups = registry.get("coracle.groups").tag("type", "tenant").gauge();
+            DoubleSupplier counted = () -> registry.getMeters().stream()
+                    .filter(meter -> meter instanceof FunctionCounter
+                            && "tenant".equals(meter.getId().getTag("type")))
+                    .mapToDouble(meter -> ((FunctionCounter) meter).count())
+                    .sum();
+            other.create("t", tenant).join();
+            awaitValue(groups, 1);
+            double before = counted.getAsDouble();
+
+            other.delete("t").join();
+
+            awaitValue(groups, 0);
+            assertThat(counted.getAsDouble()).isPositive().isGreaterThanOrEqualTo(before);
+        }
+    }
+
+    /** A sample is kept for a second. */
+    private static void awaitValue(Gauge gauge, double expected) {
+        while (gauge.value() != expected && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(10_000_000);
         }
     }
 }

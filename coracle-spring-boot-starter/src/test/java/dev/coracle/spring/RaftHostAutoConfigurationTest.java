@@ -334,4 +334,19 @@ class RaftHostAutoConfigurationTest {
                         .getFailure()
                         .hasStackTraceContaining("coracle.host.leader-zone: \"eu 1\" must have"));
     }
+
+    @Test
+    void aCreatedTypeDeclaresNoGroup() {
+        ApplicationContextRunner typed = host.withBean(GroupType.class, () -> CARTS);
+        typed.withPropertyValues("coracle.host.created-types[0]=carts").run(context -> {
+            RaftHost started = context.getBean(RaftHost.class);
+            assertThat(started.groups()).doesNotContainKey("carts");
+            started.create("t", CARTS).join();
+            assertThat(started.client("t", CARTS).propose(1L).join()).isEqualTo(1);
+        });
+        typed.withPropertyValues("coracle.host.created-types=cart")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("created-types: cart must name the type"));
+    }
 }

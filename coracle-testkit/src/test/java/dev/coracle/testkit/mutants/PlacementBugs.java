@@ -41,7 +41,31 @@ final class PlacementBugs {
                     "MOVES_LEAVE_NOTHING",
                     "internal/hosted/ReplicaSlot.java",
                     "            drop(old);",
-                    ""));
+                    ""),
+            new Mutant(
+                    "a name is free as soon as its group is deleted",
+                    "ENDED_GROUPS_ARE_SILENT",
+                    "internal/catalogue/Deletions.java",
+                    "next.values().removeIf(Deletion::isComplete);",
+                    "next.clear();"),
+            new Mutant(
+                    "a client follows its name to a successor",
+                    "SUCCESSORS_ARE_APART",
+                    "internal/client/GroupLocator.java",
+                    "first = earliest != null && earliest.rootId == rootId ? earliest : place;",
+                    ""),
+            new Mutant(
+                    "the messages to a group that does not exist are dropped",
+                    "CREATED_GROUPS_KEEP_ALL",
+                    "internal/effect/EffectRules.java",
+                    "if (!message.isReturn()) {",
+                    "if (message.isReturn()) {"),
+            new Mutant(
+                    "a restore leaves out the entries behind the snapshot",
+                    "CREATED_GROUPS_KEEP_ALL",
+                    "internal/backup/RestoredLog.java",
+                    "boolean change = entry.type() != EntryType.NORMAL;",
+                    "boolean change = entry.type() != EntryType.NORMAL || entry.payloadSize() < 12;"));
 
     private PlacementBugs() {}
 }

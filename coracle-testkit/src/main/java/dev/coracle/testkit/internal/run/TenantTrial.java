@@ -319,7 +319,8 @@ final class TenantTrial {
             remote.discardIfUnanswered();
         }
         HostClient client = remote.get();
-        return cluster.calls().make(remote.process(), "HostClient." + name, CALL_LIMIT, () -> request.apply(client));
+        return remote.track(
+                cluster.calls().make(remote.process(), "HostClient." + name, CALL_LIMIT, () -> request.apply(client)));
     }
 
     private <T extends @Nullable Object> void onSuccess(CompletableFuture<T> call, Consumer<T> next) {
