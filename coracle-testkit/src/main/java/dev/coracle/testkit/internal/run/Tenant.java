@@ -7,7 +7,6 @@ import dev.coracle.World;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Returned;
-import dev.coracle.node.internal.work.PinnedState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
