@@ -67,7 +67,7 @@ final class CatalogueCost {
             GroupRow row = create();
             apply(new CatalogueCommand.Delete(row.name(), row.id(), true));
             apply(new CatalogueCommand.Dropped(row.hosts().stream()
-                    .map(host -> new CatalogueCommand.Dropped.Report(row.name(), row.id(), host, 3))
+                    .map(host -> new CatalogueCommand.Dropped.Stop(row.name(), row.id(), host, 3))
                     .toList()));
         }
         return (System.nanoTime() - beginNanos) / 1e3 / CYCLES;

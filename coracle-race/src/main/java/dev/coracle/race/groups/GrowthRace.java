@@ -32,7 +32,8 @@ final class GrowthRace {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     /** The means over all hosts. */
-    private record Needs(double heapBytes, double bytesPerSecond, double processorShare, double p99Millis) {}
+    private record Needs(
+            double stateBytes, double heapBytes, double bytesPerSecond, double processorShare, double p99Millis) {}
 
     private final Trials trials;
     private final Duration warmUp;
@@ -117,7 +118,7 @@ final class GrowthRace {
         double hosts = processes.size();
         double share = (sum(Figure.PROCESSOR_NANOS) - nanos) / hosts / time.toNanos();
         double rate = (sum(Figure.WRITTEN) - written) / hosts / time.toMillis() * 1_000;
-        return new Needs(sum(Figure.HEAP) / hosts, rate, share, sample.p99Millis());
+        return new Needs(sum(Figure.STATES) / hosts, sum(Figure.HEAP) / hosts, rate, share, sample.p99Millis());
     }
 
     private long sum(Figure figure) throws InterruptedException, TrialException {
@@ -133,6 +134,7 @@ final class GrowthRace {
         MarkdownTable table = new MarkdownTable(
                 List.of(format("%d shards with three replicas, %s", PlacedHost.SHARD_COUNT, STEADY.text())),
                 List.of("three hosts", "six hosts", "ratio"));
+        addRow(table, "a host's states in MiB", before.stateBytes / (1 << 20), after.stateBytes / (1 << 20));
         addRow(
                 table,
                 "a host's heap in MiB, beyond that of one without replicas",

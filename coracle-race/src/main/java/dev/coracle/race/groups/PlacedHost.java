@@ -14,13 +14,18 @@ import dev.coracle.race.Trial;
 import dev.coracle.race.store.Service;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A process of {@code race groups grow}: one host of shards with three replicas. It answers each order with a number. */
 final class PlacedHost implements StorageObserver {
@@ -34,15 +39,16 @@ final class PlacedHost implements StorageObserver {
     private static final int KEPT_BYTES = 1 << 10;
 
     private static final LongAdder STARTED_REPLICAS = new LongAdder();
+    private static final Queue<WeakReference<Recent>> STATES = new ConcurrentLinkedQueue<>();
 
-    static final GroupType<byte[], Long, Recent> TYPE = GroupType.<byte[], Long, Recent>of(
-                    "recent", name -> new Recent(), Codec.bytes(), Codec.int64())
-            .replicas(3);
+    static final GroupType<byte[], Long, Recent> TYPE = type(name -> new Recent());
 
     /** An order. */
     enum Figure {
         /** The bytes on the heap after a collection. */
         HEAP,
+        /** The bytes in the states that a collection has left, also of replicas that have gone. */
+        STATES,
         /** The bytes that the log has synced. */
         WRITTEN,
         PROCESSOR_NANOS,
@@ -54,6 +60,8 @@ final class PlacedHost implements StorageObserver {
     static final class Recent implements StateMachine<byte[], Long> {
         private final Deque<byte[]> commands = new ArrayDeque<>();
 
+        private volatile long bytes;
+
         @Override
         public Long apply(byte[] command) {
             countStart();
@@ -61,6 +69,7 @@ final class PlacedHost implements StorageObserver {
             if (commands.size() > KEPT_COMMANDS) {
                 commands.remove();
             }
+            bytes = (long) commands.size() * KEPT_BYTES;
             return (long) commands.size();
         }
 
@@ -87,12 +96,31 @@ final class PlacedHost implements StorageObserver {
             for (byte[] next = in.readNBytes(KEPT_BYTES); next.length > 0; next = in.readNBytes(KEPT_BYTES)) {
                 commands.add(next);
             }
+            bytes = (long) commands.size() * KEPT_BYTES;
         }
     }
 
     private final LongAdder written = new LongAdder();
 
     private PlacedHost() {}
+
+    private static GroupType<byte[], Long, Recent> type(Function<String, Recent> states) {
+        return GroupType.of("recent", states, Codec.bytes(), Codec.int64()).replicas(3);
+    }
+
+    private static Recent newWatchedState(String group) {
+        Recent state = new Recent();
+        STATES.add(new WeakReference<>(state));
+        return state;
+    }
+
+    private static long stateBytes() {
+        System.gc();
+        return STATES.stream()
+                .flatMap(state -> Stream.ofNullable(state.get()))
+                .mapToLong(state -> state.bytes)
+                .sum();
+    }
 
     static String address(Site site, int number) {
         return Site.HOST + ":" + site.ports().get(number);
@@ -111,13 +139,14 @@ final class PlacedHost implements StorageObserver {
         RaftHostBuilder builder = RaftHost.builder()
                 .raftAddress(address(site, number))
                 .dataDirectory(site.folder().resolve("host-" + number))
-                .shards(SHARDS, TYPE, SHARD_COUNT)
+                .shards(SHARDS, type(PlacedHost::newWatchedState), SHARD_COUNT)
                 .storageObserver(process);
         RaftHost unused = (number < Node.COUNT ? builder.founders(founders) : builder.join(founders)).start();
         while (true) {
             Trial.answer(String.valueOf(
                     switch (Figure.valueOf(orders.take())) {
                         case HEAP -> Service.usedHeapBytes();
+                        case STATES -> stateBytes();
                         case WRITTEN -> process.written.sum();
                         case PROCESSOR_NANOS ->
                             ProcessHandle.current()
