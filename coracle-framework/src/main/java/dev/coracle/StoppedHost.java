@@ -247,8 +247,9 @@ public final class StoppedHost implements AutoCloseable {
                         .distinct()
                         .count()
                 != 1) {
-            throw new IllegalArgumentException(
-                    "hosts: there must be at least one, and all must be of the same cluster");
+            throw new IllegalArgumentException("hosts: "
+                    + hosts.stream().map(host -> host.directory.path()).toList()
+                    + " must be directories of one cluster");
         }
         CatalogueState catalogue = hosts.stream()
                 .max(Comparator.comparingLong(

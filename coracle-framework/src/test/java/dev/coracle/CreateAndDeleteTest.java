@@ -6,7 +6,10 @@ import static dev.coracle.Hosts.SUM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
+import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -227,6 +230,37 @@ class CreateAndDeleteTest {
                 "the next return",
                 () -> applied(host, "a").contains("returned by never: there is no such group, create it first"));
         until("the successor's message", () -> applied(host, "t").equals(List.of("three")));
+    }
+
+    @Test
+    void aReplacedSenderGoesOnOnlyWithARecipientThatIsRestoredToo() throws Exception {
+        RaftHost host = startAlone(builder -> builder.group("a", Scripted.TYPE).type(Scripted.TYPE));
+        RaftClient<String, Long> sender = host.client("a", Scripted.TYPE);
+        host.create("t", Scripted.TYPE).join();
+        sender.propose("send t - one").join();
+        until("the first message", () -> applied(host, "t").size() == 1);
+        ByteArrayOutputStream recipient = new ByteArrayOutputStream();
+        host.backup(List.of("t"), recipient);
+        host.replica("t").orElseThrow().close();
+        sender.propose("send t - two").join();
+        ByteArrayOutputStream pending = new ByteArrayOutputStream();
+        host.backup(List.of("a"), pending);
+        host.delete("t").join();
+
+        host.create("t", Scripted.TYPE).join();
+        restore(pending);
+        until("the return", () -> sender.query("returned by t").join() == 1);
+        assertThat(applied(host, "t")).isEmpty();
+
+        restore(recipient);
+        restore(pending);
+        until("the second message", () -> applied(host, "t").equals(List.of("one", "two")));
+        assertThat(sender.query("returned").join()).isZero();
+    }
+
+    private void restore(ByteArrayOutputStream backup) throws IOException {
+        client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup.toByteArray()))
+                .replacing());
     }
 
     private static List<String> applied(RaftHost host, String group) {

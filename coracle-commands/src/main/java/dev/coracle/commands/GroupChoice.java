@@ -114,15 +114,13 @@ final class GroupChoice {
         return group.equals(name) || group.startsWith(name + "/");
     }
 
-    static String describe(Collection<String> groups) {
+    private static String describe(Collection<String> groups) {
         Map<String, Long> sizes = new TreeMap<>(groups.stream()
                 .collect(Collectors.groupingBy(group -> group.split("/", -1)[0], Collectors.counting())));
         return sizes.entrySet().stream()
                 .map(set -> groups.contains(set.getKey())
                         ? set.getKey()
-                        : groups.contains(set.getKey() + "/" + (set.getValue() - 1))
-                                ? set.getKey() + "/0 to " + set.getKey() + "/" + (set.getValue() - 1)
-                                : set.getValue() + " of " + set.getKey())
+                        : set.getKey() + "/0 to " + set.getKey() + "/" + (set.getValue() - 1))
                 .collect(Collectors.joining(", "));
     }
 }

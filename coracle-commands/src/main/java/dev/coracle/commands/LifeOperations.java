@@ -20,7 +20,16 @@ import picocli.CommandLine.Parameters;
 final class LifeOperations {
     private static final String YES = "Does not ask; needed where nobody can answer.";
 
+    private static final int MAX_NAMES = 10;
+
     private LifeOperations() {}
+
+    private static void warnOfPause(HostClient hosts, PrintWriter out) {
+        if (RunningCluster.await(hosts.placement()).paused()) {
+            out.println(
+                    "warning: moves are paused, so a group with a number of replicas keeps only one until `cluster resume-moves`");
+        }
+    }
 
     @Command(name = "create", description = "Creates a group, unless it exists, and waits until it takes commands.")
     static final class Create extends GroupOperations.Operation {
@@ -59,6 +68,9 @@ final class LifeOperations {
                 throw new CommandFailedException(GroupTable.visible("there is no group \"" + group + "\""));
             }
             out.println(group + " is deleted");
+            RunningCluster.await(hosts.placement()).obstacles().stream()
+                    .filter(obstacle -> obstacle.contains("\"" + group + "\"") || obstacle.contains("\"" + group + "/"))
+                    .forEach(obstacle -> out.println("warning: " + GroupTable.visible(obstacle)));
             return 0;
         }
     }
@@ -107,6 +119,7 @@ final class LifeOperations {
                 out.println("the replicas have changed meanwhile: " + done.text());
             }
             out.println("done; `cluster groups " + group + "` shows when it has all its replicas again");
+            warnOfPause(hosts, out);
             return 0;
         }
     }
@@ -149,8 +162,10 @@ final class LifeOperations {
                 GroupRestore restore = ClusterCommand.isOfHosts(in) ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
                 List<String> restored = hosts.restore(publish ? restore.publishing() : restore);
-                out.println("restored: " + GroupChoice.describe(restored)
+                out.println("restored: "
+                        + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))
                         + "; `cluster placement` shows when they have all their replicas");
+                warnOfPause(hosts, out);
                 return 0;
             } catch (NoSuchFileException e) {
                 throw new CommandFailedException("there is no file " + file);

@@ -78,9 +78,11 @@ public final class GroupDeleter {
             if (silent.containsAll(awaited)) {
                 reply.done(id != 0);
             } else if (editor.timing().nanoTime() - patienceNanos >= 0) {
-                reply.failed(Replies.failure(
-                        Failure.Kind.TIMED_OUT,
-                        "the deletion is recorded, but the hosts " + awaited + " have not stopped their replicas yet"));
+                reply.failed(
+                        Replies.failure(
+                                Failure.Kind.TIMED_OUT,
+                                "the deletion is recorded, but the hosts " + awaited
+                                        + " have not stopped their replicas yet; a state machine may hang. Repeat the request"));
             } else {
                 editor.schedule(
                         () -> awaitStops(

@@ -241,7 +241,7 @@ public sealed interface CatalogueCommand {
     }
 
     /** Reports that replicas of deleted groups have stopped for good. */
-    record Dropped(List<Report> reports) implements CatalogueCommand {
+    record Dropped(List<Stop> reports) implements CatalogueCommand {
         private static final int TAG = 9;
 
         /**
@@ -249,7 +249,7 @@ public sealed interface CatalogueCommand {
          *
          * @param voters see {@link Deletion#staying}; 0 if the replica has not run, or its host was removed
          */
-        public record Report(String group, long id, long host, int voters) {}
+        public record Stop(String group, long id, long host, int voters) {}
 
         @Override
         public void write(ByteWriter out) {
@@ -265,8 +265,7 @@ public sealed interface CatalogueCommand {
         private static Dropped read(ByteReader in) throws MalformedException {
             return new Dropped(in.list(
                     "reports",
-                    each -> new Report(
-                            each.text("group"), each.int64("id"), each.int64("host"), each.int32("voters"))));
+                    each -> new Stop(each.text("group"), each.int64("id"), each.int64("host"), each.int32("voters"))));
         }
     }
 

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -61,10 +60,10 @@ public final class Rows extends AbstractMap<String, GroupRow> {
         return Math.floorMod(name.hashCode(), BUCKETS);
     }
 
-    /** The names whose rows were added, changed or deleted since an earlier version. */
+    /** The names whose rows were added, changed or deleted since an earlier version, in their order. */
     @SuppressWarnings("ReferenceEquality") // A shared bucket needs no comparison.
-    public SortedSet<String> changedSince(Rows earlier) {
-        SortedSet<String> names = new TreeSet<>();
+    public Set<String> changedSince(Rows earlier) {
+        Set<String> names = new TreeSet<>();
         for (int i = 0; i < BUCKETS; i++) {
             Map<String, GroupRow> old = earlier.buckets.get(i);
             Map<String, GroupRow> current = buckets.get(i);

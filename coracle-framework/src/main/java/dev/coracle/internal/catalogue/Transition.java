@@ -114,9 +114,9 @@ final class Transition {
         return state();
     }
 
-    CatalogueState dropped(List<Dropped.Report> reports) {
+    CatalogueState dropped(List<Dropped.Stop> reports) {
         Map<String, Deletion> reported = new TreeMap<>();
-        for (Dropped.Report report : reports) {
+        for (Dropped.Stop report : reports) {
             Deletion deletion =
                     reported.getOrDefault(report.group(), deletions.pending().get(report.group()));
             if (deletion != null && deletion.row().id() == report.id()) {

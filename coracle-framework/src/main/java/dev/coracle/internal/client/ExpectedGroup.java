@@ -38,7 +38,7 @@ record ExpectedGroup(String name, String type, String kind, String set, int shar
     String absence() {
         return set.isEmpty()
                 ? "there is no group \"" + name
-                        + "\". Correct the name, which for a shard ends with its number, as in carts/0, or declare it with RaftHostBuilder.group"
+                        + "\". Correct the name, which for a shard ends with its number, as in carts/0, or declare it with RaftHostBuilder.group, or create it"
                 : "there are no shards \"" + set + "\". Correct the name, or declare them with RaftHostBuilder.shards";
     }
 }

@@ -29,20 +29,17 @@ public final class AddressBook {
     private final Recipients recipients;
     private final Proposals proposals;
     private final LeaderWorker worker;
-    private final long cluster;
 
     /** The number of deleted groups at the last sweep that found nothing. Confined to the worker, like {@link #sweeping}. */
     private long swept = -1;
 
     private boolean sweeping;
 
-    public AddressBook(
-            EffectState state, Recipients recipients, Proposals proposals, LeaderWorker worker, long cluster) {
+    public AddressBook(EffectState state, Recipients recipients, Proposals proposals, LeaderWorker worker) {
         this.state = state;
         this.recipients = recipients;
         this.proposals = proposals;
         this.worker = worker;
-        this.cluster = cluster;
     }
 
     /** The way for a batch; null if it needs {@link #update} first. */
@@ -56,7 +53,9 @@ public final class AddressBook {
         if (first == null || row == null || binding == null || batch.address().kind() != Address.Kind.GROUP) {
             return null;
         }
-        boolean fits = binding.cluster() == cluster ? binding.group() == first.id() : !recipients.mayBeDeleted();
+        boolean fits = binding.cluster() == recipients.clusterId()
+                ? binding.group() == first.id()
+                : !recipients.mayBeDeleted();
         return fits ? recipients.routeTo(row) : null;
     }
 
@@ -95,13 +94,15 @@ public final class AddressBook {
         }
     }
 
-    /** Null if the record is right, or this catalogue cannot tell. A restored sender waits for a missing recipient to be restored too. */
+    /** Null if the record is right, or this catalogue cannot tell. A sender from another cluster waits for a missing recipient to be restored too. */
     private @Nullable EffectEntry correction(String name, CatalogueState catalogue) {
         Binding binding = state.bindingOf(name);
         GroupRow first = catalogue.first(name);
-        if (binding != null && binding.cluster() == cluster) {
+        if (binding != null && binding.cluster() == recipients.clusterId()) {
             boolean deleted = first == null ? catalogue.nextGroup() > binding.group() : first.id() > binding.group();
-            return deleted ? new EffectEntry.Abandon(name, binding, EffectId.NONE) : null;
+            if (!deleted || first == null || !areBothRestored(first, catalogue)) {
+                return deleted ? new EffectEntry.Abandon(name, binding, EffectId.NONE) : null;
+            }
         }
         if (first == null) {
             return Binding.NONE.equals(binding)
@@ -111,9 +112,17 @@ public final class AddressBook {
         }
         int shards = catalogue.shards().getOrDefault(name, 0);
         if (recipients.mayBeDeleted()) {
-            return new EffectEntry.Bind(name, shards, new Binding(cluster, first.id()));
+            return new EffectEntry.Bind(name, shards, new Binding(recipients.clusterId(), first.id()));
         }
         return binding == null ? new EffectEntry.Resolve(name, shards) : null;
+    }
+
+    /** They may be from one backup, and must then go on where they were. Otherwise the recipient finds a gap. */
+    private boolean areBothRestored(GroupRow recipient, CatalogueState catalogue) {
+        GroupRow own = catalogue.group(state.origin().group());
+        return own != null
+                && own.firstMembers().isEmpty()
+                && recipient.firstMembers().isEmpty();
     }
 
     /** Forgets deleted recipients that have no pending messages too. Otherwise the first message to a successor would be returned. */

@@ -1,5 +1,6 @@
 package dev.coracle.internal.delivery;
 
+import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effect.EffectState;
 import dev.coracle.internal.effect.Message;
@@ -66,7 +67,10 @@ public final class Couriers implements Carrier {
         } else if (batch.acceptsGap() || receipt.last().equals(batch.predecessor())) {
             reply.failed(Replies.failure(Failure.Kind.LOST, "the first message has not reached its log"));
         } else {
-            reply.failed(Replies.refused(GAP + ": this one has delivered up to " + batch.predecessor()
+            reply.failed(Replies.refused(GAP
+                    + (batch.predecessor().equals(EffectId.NONE)
+                            ? ": this one knows of no earlier message, since it was restored or that one was deleted"
+                            : ": this one has delivered up to " + batch.predecessor())
                     + ", and that one has received up to " + receipt.last()
                     + ". Restore both from one backup, or go on with `cluster effects --accept-gap`"));
         }

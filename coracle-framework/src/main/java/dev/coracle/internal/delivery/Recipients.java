@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
 public interface Recipients {
     Recipients NONE = new Recipients() {};
 
+    /** The id of the hosts' cluster. */
+    default long clusterId() {
+        return 0;
+    }
+
     /** The groups as this host knows them. */
     default CatalogueState catalogue() {
         return CatalogueState.EMPTY;

@@ -147,7 +147,7 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Like {@link Resolve}, and binds the recipient unless this cluster has. Needs the level of placement, like the next. */
+    /** Like {@link Resolve}, and binds the recipient unless it is bound to a later group. Needs the level of placement, like the next. */
     record Bind(String recipient, int shards, Binding binding) implements EffectEntry {
         @Override
         public byte[] encode() {

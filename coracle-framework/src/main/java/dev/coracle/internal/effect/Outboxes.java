@@ -96,7 +96,8 @@ final class Outboxes {
     }
 
     void bind(String recipient, Binding binding) {
-        if (bindingOf(recipient).cluster() != binding.cluster()) {
+        Binding known = bindingOf(recipient);
+        if (known.cluster() != binding.cluster() || known.group() < binding.group()) {
             bindings.put(recipient, binding);
         }
     }

@@ -8,11 +8,13 @@ import dev.coracle.internal.request.Route;
 import dev.coracle.node.Reply;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The groups of a host as the recipients of each other's messages. Thread-safe. */
 final class HostRecipients implements Recipients {
     private final Function<GroupRow, @Nullable Route> routes;
+    private final LongSupplier clusterId;
     private final KnownTypes types;
     private final CatalogueEditor editor;
     private final BooleanSupplier mayDelete;
@@ -22,10 +24,12 @@ final class HostRecipients implements Recipients {
 
     HostRecipients(
             Function<GroupRow, @Nullable Route> routes,
+            LongSupplier clusterId,
             KnownTypes types,
             CatalogueEditor editor,
             BooleanSupplier mayDelete) {
         this.routes = routes;
+        this.clusterId = clusterId;
         this.types = types;
         this.editor = editor;
         this.mayDelete = mayDelete;
@@ -33,6 +37,11 @@ final class HostRecipients implements Recipients {
 
     void follow(CatalogueState state) {
         catalogue = state;
+    }
+
+    @Override
+    public long clusterId() {
+        return clusterId.getAsLong();
     }
 
     @Override

@@ -276,6 +276,11 @@ public final class ReplicaFactory {
                 newRandom().nextLong());
     }
 
+    /** The id of the hosts' cluster. */
+    long clusterId() {
+        return root.identity().clusterId();
+    }
+
     /** Whether the hosts require a version. */
     boolean requires(Version version) {
         return root.versions().required().covers(version);

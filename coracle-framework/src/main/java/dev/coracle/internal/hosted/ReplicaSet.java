@@ -44,7 +44,7 @@ public final class ReplicaSet {
     private final HostFiles files;
     private final HostRecipients recipients;
     private final KnownTypes types;
-    private final Consumer<Dropped.Report> reports;
+    private final Consumer<Dropped.Stop> reports;
 
     /** By name. Changed while synchronized, like the two maps below. */
     private final NavigableMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
@@ -71,13 +71,14 @@ public final class ReplicaSet {
             HostFiles files,
             KnownTypes types,
             CatalogueEditor editor,
-            Consumer<Dropped.Report> reports) {
+            Consumer<Dropped.Stop> reports) {
         this.root = root;
         this.factory = factory;
         this.files = files;
         this.types = types;
         this.reports = reports;
-        recipients = new HostRecipients(this::routeTo, types, editor, () -> factory.requires(Version.PLACEMENT));
+        recipients = new HostRecipients(
+                this::routeTo, factory::clusterId, types, editor, () -> factory.requires(Version.PLACEMENT));
         types.plans().forEach((name, plan) -> own.put(name, newSlot(name, plan)));
     }
 
@@ -156,7 +157,7 @@ public final class ReplicaSet {
             if (deletion.awaited().contains(root.id()) && awaited.add(id) && reported.add(id)) {
                 var unused = downs.getOrDefault(id, CompletableFuture.completedFuture(List.of()))
                         .thenAccept(voters -> reports.accept(
-                                new Dropped.Report(deletion.row().name(), id, root.id(), deletion.staying(voters))));
+                                new Dropped.Stop(deletion.row().name(), id, root.id(), deletion.staying(voters))));
             }
         }
         reported.retainAll(awaited);

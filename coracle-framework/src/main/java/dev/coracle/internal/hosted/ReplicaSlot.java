@@ -155,7 +155,9 @@ public final class ReplicaSlot {
         if (last != null) {
             String reason = ends
                     ? "its group was deleted"
-                    : successor == null ? "its group no longer runs on this host" : "another replica takes its place";
+                    : successor == null
+                            ? "its group no longer runs on this host"
+                            : "another replica takes its place, as soon as its state machine has returned";
             last.lifecycle().stop(new StopReason(StopReason.Kind.REMOVED, reason, null));
             if (ends && last.lifecycle().stopped().isDone()) {
                 down.complete(lastVoters());

@@ -30,7 +30,7 @@ final class ChangeReports {
     // sending.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
-    private final Set<Dropped.Report> drops = new LinkedHashSet<>();
+    private final Set<Dropped.Stop> drops = new LinkedHashSet<>();
 
     private boolean sending;
 
@@ -64,7 +64,7 @@ final class ChangeReports {
     }
 
     /** Thread-safe. */
-    void add(Dropped.Report drop) {
+    void add(Dropped.Stop drop) {
         worker.execute(() -> {
             drops.add(drop);
             if (!sending) {

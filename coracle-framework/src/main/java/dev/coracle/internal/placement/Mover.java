@@ -148,7 +148,7 @@ public final class Mover {
                         obstacles.size() - 1
                                 + " more obstacles keep groups from their hosts; `cluster placement` lists them");
         List<Rearrange.Step> steps = overview.plan().due();
-        List<Dropped.Report> orphans = orphans(overview.state());
+        List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {
             commands.proposeOwn(new Dropped(orphans), Replies.of(result -> endRound(), failure -> endRound()));
         } else if (steps.isEmpty() || overview.state().paused()) {
@@ -160,12 +160,12 @@ public final class Mover {
     }
 
     /** The replicas of deleted groups whose hosts were removed, and so will never report them. */
-    private List<Dropped.Report> orphans(CatalogueState state) {
+    private List<Dropped.Stop> orphans(CatalogueState state) {
         Set<Long> members = hosts.get().table().members().keySet();
         return state.deletions().pending().values().stream()
                 .flatMap(deletion -> deletion.awaited().stream()
                         .filter(host -> !members.contains(host))
-                        .map(host -> new Dropped.Report(
+                        .map(host -> new Dropped.Stop(
                                 deletion.row().name(), deletion.row().id(), host, 0)))
                 .toList();
     }

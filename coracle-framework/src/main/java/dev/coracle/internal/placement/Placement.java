@@ -131,7 +131,7 @@ public final class Placement {
     }
 
     /** Tells the catalogue that this host's replica of a deleted group has stopped for good. */
-    public void report(CatalogueCommand.Dropped.Report drop) {
+    public void report(CatalogueCommand.Dropped.Stop drop) {
         reports.add(drop);
     }
 

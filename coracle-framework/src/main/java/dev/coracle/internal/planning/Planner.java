@@ -243,9 +243,12 @@ public final class Planner {
         if (hosts.size() < replicas) {
             Optional<Long> target = hasLeader ? bestAddition(hosts, type, replicas) : Optional.empty();
             if (target.isEmpty()) {
-                obstacles.add("\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
-                        + " replicas on hosts that can keep them: "
-                        + (hasLeader ? refusals(type, hosts) : "it has no leader, which a move needs"));
+                obstacles.add(
+                        "\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
+                                + " replicas on hosts that can keep them: "
+                                + (hasLeader
+                                        ? refusals(type, hosts)
+                                        : "it has no leader, which a move needs. If its majority is lost, see `cluster recover-group`"));
             }
             add(
                     row,

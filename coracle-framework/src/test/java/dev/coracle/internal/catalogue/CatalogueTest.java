@@ -163,7 +163,7 @@ class CatalogueTest {
     }
 
     private static CatalogueCommand dropped(String name, long id, long host, int voters) {
-        return new CatalogueCommand.Dropped(List.of(new CatalogueCommand.Dropped.Report(name, id, host, voters)));
+        return new CatalogueCommand.Dropped(List.of(new CatalogueCommand.Dropped.Stop(name, id, host, voters)));
     }
 
     /** Applies each command about the life of groups, and returns them. */

@@ -20,6 +20,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -361,21 +362,19 @@ final class TenantTrial {
     private Optional<Tenant.Answer> read(String name) {
         // Its last sound replica may have been broken, and the seed of a restore that has failed may be gone.
         boolean mustAnswer = !name.equals(FRAGILE) && !name.equals(COPY);
-        AtomicReference<CompletableFuture<String>> last = new AtomicReference<>();
-        int[] tries = {0};
+        List<CompletableFuture<String>> tries = new ArrayList<>();
         boolean ended = await(() -> {
             remote.discardIfUnanswered();
             Handle fresh = new Handle(remote.process(), remote.get().client(name, typeOf(name)), new HashSet<>());
-            last.set(ask(fresh, client -> client.query(""), ledger.beforeQuery()));
-            String failure = outcome(last.get());
+            tries.add(0, ask(fresh, client -> client.query(""), ledger.beforeQuery()));
+            String failure = outcome(tries.get(0));
             return failure.isEmpty()
                     || failure.contains("there is no group")
-                    || (++tries[0] > 2 && (mayHaveLostMajorities || !mustAnswer));
+                    || (tries.size() > 2 && (mayHaveLostMajorities || !mustAnswer));
         });
-        RunSteps.require(Invariant.RECOVERY, ended, name + " does not answer: " + outcome(last.get()) + ": " + cluster);
-        return outcome(last.get()).isEmpty()
-                ? Optional.of(Tenant.Answer.of(last.get().join()))
-                : Optional.empty();
+        String failure = outcome(tries.get(0));
+        RunSteps.require(Invariant.RECOVERY, ended, name + " does not answer: " + failure + ": " + cluster);
+        return failure.isEmpty() ? Optional.of(Tenant.Answer.of(tries.get(0).join())) : Optional.empty();
     }
 
     private void delete(String name) {
