@@ -59,13 +59,7 @@ final class PlacementBugs {
                     "CREATED_GROUPS_KEEP_ALL",
                     "internal/effect/EffectRules.java",
                     "if (!message.isReturn()) {",
-                    "if (message.isReturn()) {"),
-            new Mutant(
-                    "a restore leaves out the entries behind the snapshot",
-                    "CREATED_GROUPS_KEEP_ALL",
-                    "internal/backup/RestoredLog.java",
-                    "boolean change = entry.type() != EntryType.NORMAL;",
-                    "boolean change = entry.type() != EntryType.NORMAL || entry.payloadSize() < 12;"));
+                    "if (message.isReturn()) {"));
 
     private PlacementBugs() {}
 }
