@@ -389,7 +389,7 @@ final class PlacementTrial {
             cluster.hostedGroups().stream()
                     .filter(group -> group.member(host) != null)
                     .forEach(group -> found.remove(group.directory(host)));
-            found.removeIf(path -> !exists(host, path));
+            found.removeIf(path -> !exists(host, path) || (tenants != null && tenants.mayBeOfFailedRestore(path)));
             return found.isEmpty() ? "" : "host " + host + " keeps the files " + found;
         }
 

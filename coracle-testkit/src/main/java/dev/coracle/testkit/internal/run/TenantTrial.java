@@ -10,6 +10,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.Operator;
@@ -19,6 +20,7 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -73,6 +75,7 @@ final class TenantTrial {
     private final Set<Long> hostIds = new HashSet<>();
     private int marks;
     private boolean restoring;
+    private boolean hasFailedRestore;
     private boolean over;
 
     /** Whether a disk was damaged or a host removed. The operator guards only the majorities of the declared groups. */
@@ -216,10 +219,12 @@ final class TenantTrial {
         HostClient client = remote.get();
         Set<String> expected = ledger.marksOf(HUB);
         List<Long> earlier = ledger.clustersOf(COPY);
+        boolean[] isSent = {false};
         CompletableFuture<List<String>> restored = cluster.calls()
                 .block(remote.process(), "HostClient.restore/1", Timing.RECOVERY_LIMIT, () -> {
                     ByteArrayOutputStream backup = new ByteArrayOutputStream();
                     client.backupGroup(HUB, backup);
+                    isSent[0] = true;
                     return client.restore(GroupRestore.ofGroup(
                                     COPY, Tenant.typeOf(COPY), new ByteArrayInputStream(backup.toByteArray()))
                             .replacing());
@@ -233,7 +238,10 @@ final class TenantTrial {
                 ledger.require(added.get(0), expected);
             }
         });
-        var unused = restored.whenComplete((names, failure) -> restoring = false);
+        var unused = restored.whenComplete((names, failure) -> {
+            restoring = false;
+            hasFailedRestore |= failure != null && isSent[0];
+        });
     }
 
     /** Makes one or two replicas fail at their files, and then repairs one or recovers their group. */
@@ -358,6 +366,12 @@ final class TenantTrial {
         Stream.of(HUB, COPY, FRAGILE).forEach(this::delete);
     }
 
+    /** Whether a directory may be that of a restore that has failed, which its host keeps for longer than a run lasts. */
+    boolean mayBeOfFailedRestore(Path directory) {
+        return hasFailedRestore
+                && ledger.keys().stream().map(MemberFiles::replica).noneMatch(directory::equals);
+    }
+
     /** Empty if there is no such group, or it may have lost its majority. */
     private Optional<Tenant.Answer> read(String name) {
         // Its last sound replica may have been broken, and the seed of a restore that has failed may be gone.
@@ -366,7 +380,7 @@ final class TenantTrial {
         boolean ended = await(() -> {
             remote.discardIfUnanswered();
             Handle fresh = new Handle(remote.process(), remote.get().client(name, typeOf(name)), new HashSet<>());
-            tries.add(0, ask(fresh, client -> client.query(""), ledger.beforeQuery()));
+            tries.add(0, remote.track(ask(fresh, client -> client.query(""), ledger.beforeQuery())));
             String failure = outcome(tries.get(0));
             return failure.isEmpty()
                     || failure.contains("there is no group")
