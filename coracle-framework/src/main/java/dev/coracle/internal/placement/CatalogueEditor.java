@@ -92,24 +92,28 @@ public final class CatalogueEditor {
     /** Succeeds when this host's catalogue has all changes that were made before the call. Fails without a majority of the hosts. */
     public void catchUp(long deadlineNanos, Reply<CatalogueState> reply) {
         RaftNode node = root.get();
-        if (node == null || root.hasStopped()) {
+        if (root.hasStopped()) {
             reply.failed(root.notRunning());
-            return;
+        } else if (node == null) {
+            // The other first hosts have not confirmed this one yet.
+            retry(deadlineNanos, reply, root.notRunning());
+        } else {
+            Failure alone = Replies.failure(
+                    Failure.Kind.NO_LEADER, Ids.nameOf(root.id()) + " reaches no majority of the hosts");
+            node.read(
+                    deadlineNanos,
+                    Replies.of(
+                            index -> worker.execute(() -> reply.done(state())),
+                            failure -> worker.execute(() -> retry(deadlineNanos, reply, alone))));
         }
-        node.read(
-                deadlineNanos,
-                Replies.of(
-                        index -> worker.execute(() -> reply.done(state())),
-                        failure -> worker.execute(() -> {
-                            long leftNanos = deadlineNanos - timing.nanoTime();
-                            if (leftNanos > timing.tickNanos()) {
-                                worker.schedule(() -> catchUp(deadlineNanos, reply), timing.tickNanos());
-                            } else {
-                                reply.failed(Replies.failure(
-                                        Failure.Kind.NO_LEADER,
-                                        Ids.nameOf(root.id()) + " reaches no majority of the hosts"));
-                            }
-                        })));
+    }
+
+    private void retry(long deadlineNanos, Reply<CatalogueState> reply, Failure otherwise) {
+        if (deadlineNanos - timing.nanoTime() > timing.tickNanos()) {
+            worker.schedule(() -> catchUp(deadlineNanos, reply), timing.tickNanos());
+        } else {
+            reply.failed(otherwise);
+        }
     }
 
     /** Asks all hosts. An exception of {@code next} refuses the request. */

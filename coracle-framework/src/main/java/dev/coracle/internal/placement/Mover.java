@@ -219,6 +219,10 @@ public final class Mover {
 
     /** Replies also without a majority of the hosts, and then says so. */
     public void status(Reply<PlacementStatus> reply) {
+        if (root.get() == null || root.hasStopped()) {
+            reply.failed(root.notRunning());
+            return;
+        }
         Consumer<List<String>> ask = doubts ->
                 editor.survey(reply, answers -> reply.done(overview(answers).status(doubts)));
         editor.catchUp(
