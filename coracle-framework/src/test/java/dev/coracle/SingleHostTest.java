@@ -53,7 +53,7 @@ class SingleHostTest {
         assertThatThrownBy(() -> builder.group("carts/1", SUM)).hasMessageContaining("group: \"carts/1\" must have");
         assertThatThrownBy(() -> builder.group("carts", SUM)).hasMessageContaining("declared twice");
         assertThatThrownBy(() -> builder.group("more", SUM)).hasMessageContaining("257 groups");
-        assertThatThrownBy(() -> builder.shards("none", SUM, 0)).hasMessageContaining("must be from 1 to 256");
+        assertThatThrownBy(() -> builder.shards("none", SUM, 0)).hasMessageContaining("must be from 1 to 2048");
         assertThatThrownBy(() -> builder.id(1L << 32).start()).hasMessageContaining("at most 4294967295");
         assertThatThrownBy(() -> SUM.maxEntryBytes(0)).hasMessageContaining("maxEntryBytes: 0");
         assertThatThrownBy(() -> RaftHost.builder().start()).hasMessageStartingWith("dataDirectory: is missing");

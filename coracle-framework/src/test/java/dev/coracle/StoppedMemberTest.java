@@ -250,7 +250,8 @@ class StoppedMemberTest {
         Mutations mutations = new Mutations("a backup", SEED);
         for (int round = 0; round < 2_000; round++) {
             byte[] mutated = mutations.mutated(sound);
-            if (!Arrays.equals(mutated, sound)) {
+            // Bytes behind a backup are not read. An insertion into its checksum may leave that as it was.
+            if (!Arrays.equals(mutated, 0, Math.min(mutated.length, sound.length), sound, 0, sound.length)) {
                 assertThatThrownBy(() -> read(mutated)).as("round %d", round).isInstanceOf(IOException.class);
             }
         }
