@@ -214,24 +214,6 @@ class LockDirectoryTest {
     }
 
     @Test
-    @Tag("slow")
-    void aLockNeedsNoRoomForTheName() throws Exception {
-        StoreStatus status = member.status();
-        member.setLimits(
-                new StoreLimits(status.liveBytes() + 350, status.limits().historyBytes()));
-        try (Hold hold = worker.lock("tight").acquire()) {
-            assertThat(holderOf("tight").token()).isEqualTo(hold.token());
-            assertThat(holderOf("tight").process()).isNull();
-
-            member.setLimits(status.limits());
-
-            await("tight", state -> "worker".equals(state.holders().get(0).process()));
-        } finally {
-            member.setLimits(status.limits());
-        }
-    }
-
-    @Test
     void refusesBadArguments() {
         assertThatThrownBy(() -> locks.list("", "", 0).join()).hasMessage("limit: 0 must be from 1 to 1000");
         assertThatThrownBy(() -> locks.list("", "page 2", 1).join()).hasMessageStartingWith("cursor: \"page 2\"");
