@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteWriter;
  * A replica that the catalogue has placed on a host.
  *
  * @param memberId its id in the group: the number of the group's additions up to its own, and in the lower half its host's id
- * @param key its key in the host's log. No other replica of any group has had it
+ * @param key its key in the host's log. No other replica has had it, except the survivor from which a group was recovered
  * @param leaving whether the group is to remove it. Its host runs it until the catalogue has forgotten it
  */
 public record ReplicaRow(long memberId, long key, boolean leaving) {
