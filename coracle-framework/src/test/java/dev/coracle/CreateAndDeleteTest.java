@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups that come and go on real hosts. The simulation has them under faults. */
 @Timeout(120)
@@ -232,35 +234,61 @@ class CreateAndDeleteTest {
         until("the successor's message", () -> applied(host, "t").equals(List.of("three")));
     }
 
-    @Test
-    void aReplacedSenderGoesOnOnlyWithARecipientThatIsRestoredToo() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoredSenderWaitsForItsDeletedRecipient(boolean hasSuccessor) throws Exception {
         RaftHost host = startAlone(builder -> builder.group("a", Scripted.TYPE).type(Scripted.TYPE));
         RaftClient<String, Long> sender = host.client("a", Scripted.TYPE);
         host.create("t", Scripted.TYPE).join();
         sender.propose("send t - one").join();
         until("the first message", () -> applied(host, "t").size() == 1);
-        ByteArrayOutputStream recipient = new ByteArrayOutputStream();
-        host.backup(List.of("t"), recipient);
         host.replica("t").orElseThrow().close();
         sender.propose("send t - two").join();
-        ByteArrayOutputStream pending = new ByteArrayOutputStream();
-        host.backup(List.of("a"), pending);
+        byte[] pending = backup(host, "a");
+        host.restart("t").join();
+        until("the second message", () -> applied(host, "t").size() == 2);
+        byte[] recipient = backup(host, "t");
         host.delete("t").join();
+        if (hasSuccessor) {
+            host.create("t", Scripted.TYPE).join();
+        }
 
+        restore(pending);
+        until("the wait", () -> problems("a").contains("the recipient is gone"));
+        restore(recipient);
+        sender.propose("send t - three").join();
+        until("the third message", () -> applied(host, "t").equals(List.of("one", "two", "three")));
+        assertThat(sender.query("returned").join()).isZero();
+
+        host.delete("t").join();
         host.create("t", Scripted.TYPE).join();
         restore(pending);
-        until("the return", () -> sender.query("returned by t").join() == 1);
-        assertThat(applied(host, "t")).isEmpty();
+        until("the next wait", () -> problems("a").contains("the recipient is gone"));
+        client.effects("a").acceptGap("t").join();
+        until("the return", () -> sender.query("returned by t").join() > 0);
+        sender.propose("send t - four").join();
+        until("the successor's message", () -> applied(host, "t").equals(List.of("four")));
 
-        restore(recipient);
-        restore(pending);
-        until("the second message", () -> applied(host, "t").equals(List.of("one", "two")));
-        assertThat(sender.query("returned").join()).isZero();
+        // This binding is the sender's own, so no operator is needed.
+        host.replica("t").orElseThrow().close();
+        long returned = sender.query("returned by t").join();
+        sender.propose("send t - five").join();
+        host.delete("t").join();
+        until("the last return", () -> sender.query("returned by t").join() > returned);
     }
 
-    private void restore(ByteArrayOutputStream backup) throws IOException {
-        client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup.toByteArray()))
-                .replacing());
+    private String problems(String group) {
+        return client.effects(group).status().join().backlogs().toString();
+    }
+
+    private static byte[] backup(RaftHost host, String group) throws Exception {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        host.backup(List.of(group), out);
+        return out.toByteArray();
+    }
+
+    private void restore(byte[] backup) throws IOException {
+        client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup)).replacing());
     }
 
     private static List<String> applied(RaftHost host, String group) {

@@ -35,7 +35,8 @@ final class EffectsCommand extends ClusterOperations.Operation {
     @Option(
             names = "--accept-gap",
             paramLabel = "RECIPIENT",
-            description = "Continues the messages to a group that was restored from another moment.")
+            description =
+                    "Continues the messages to a group that was restored from another moment, or returns those to one that is gone.")
     private @Nullable String recipient;
 
     @Mixin

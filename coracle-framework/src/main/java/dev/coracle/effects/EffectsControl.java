@@ -23,6 +23,8 @@ public interface EffectsControl {
      * moments. What lies between those moments stays lost, or stays applied without its cause. Refused unless the leader
      * has found such a gap.
      *
+     * <p>A restored group also waits for a recipient that was deleted. This call then has its messages returned.
+     *
      * @param group the recipient, such as {@code accounts/3}
      */
     CompletableFuture<@Nullable Void> acceptGap(String group);

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a group's record of its recipients in step with the catalogue, on its leader. It resolves and binds the names that exist, and
  * has the messages to deleted groups returned.
+ *
+ * <p>A restored sender does not return them by itself. The recipient may be restored from the same backup next, with some of them applied.
  */
 public final class AddressBook {
     /** How many recipients one sweep corrects at once. */
@@ -29,17 +31,20 @@ public final class AddressBook {
     private final Recipients recipients;
     private final Proposals proposals;
     private final LeaderWorker worker;
+    private final long ownCluster;
 
     /** The number of deleted groups at the last sweep that found nothing. Confined to the worker, like {@link #sweeping}. */
     private long swept = -1;
 
     private boolean sweeping;
 
-    public AddressBook(EffectState state, Recipients recipients, Proposals proposals, LeaderWorker worker) {
+    public AddressBook(
+            EffectState state, Recipients recipients, Proposals proposals, LeaderWorker worker, long ownCluster) {
         this.state = state;
         this.recipients = recipients;
         this.proposals = proposals;
         this.worker = worker;
+        this.ownCluster = ownCluster;
     }
 
     /** The way for a batch; null if it needs {@link #update} first. */
@@ -54,7 +59,7 @@ public final class AddressBook {
             return null;
         }
         boolean fits = binding.cluster() == recipients.clusterId()
-                ? binding.group() == first.id()
+                ? binding.equals(bindingTo(first))
                 : !recipients.mayBeDeleted();
         return fits ? recipients.routeTo(row) : null;
     }
@@ -64,7 +69,13 @@ public final class AddressBook {
         String name = GroupNames.setOf(batch.address().name());
         CatalogueState known = recipients.catalogue();
         GroupRow first = known.first(name);
-        if (batch.address().kind() == Address.Kind.GROUP
+        if (batch.address().kind() == Address.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
+            reply.failed(
+                    Replies.refused(
+                            Couriers.GAP
+                                    + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`"));
+            return;
+        } else if (batch.address().kind() == Address.Kind.GROUP
                 || !recipients.mayBeDeleted()
                 || (first != null && !first.created())) {
             propose(correction(name, known), reply);
@@ -94,35 +105,57 @@ public final class AddressBook {
         }
     }
 
-    /** Null if the record is right, or this catalogue cannot tell. A sender from another cluster waits for a missing recipient to be restored too. */
+    /** Null if the record is right, or this catalogue cannot tell. */
     private @Nullable EffectEntry correction(String name, CatalogueState catalogue) {
         Binding binding = state.bindingOf(name);
         GroupRow first = catalogue.first(name);
-        if (binding != null && binding.cluster() == recipients.clusterId()) {
-            boolean deleted = first == null ? catalogue.nextGroup() > binding.group() : first.id() > binding.group();
-            if (!deleted || first == null || !areBothRestored(first, catalogue)) {
-                return deleted ? new EffectEntry.Abandon(name, binding, EffectId.NONE) : null;
-            }
+        if (binding != null && hasLostRecipient(name, binding, catalogue)) {
+            return new EffectEntry.Abandon(name, binding, EffectId.NONE);
         }
         if (first == null) {
-            return Binding.NONE.equals(binding)
-                            && catalogue.deletions().declared().contains(name)
-                    ? new EffectEntry.Abandon(name, Binding.NONE, EffectId.NONE)
-                    : null;
+            return null;
         }
         int shards = catalogue.shards().getOrDefault(name, 0);
         if (recipients.mayBeDeleted()) {
-            return new EffectEntry.Bind(name, shards, new Binding(recipients.clusterId(), first.id()));
+            boolean isCurrent = binding != null
+                    && binding.cluster() == recipients.clusterId()
+                    && (binding.group() > first.id() || binding.equals(bindingTo(first)));
+            return isCurrent ? null : new EffectEntry.Bind(name, shards, bindingTo(first));
         }
         return binding == null ? new EffectEntry.Resolve(name, shards) : null;
     }
 
-    /** They may be from one backup, and must then go on where they were. Otherwise the recipient finds a gap. */
-    private boolean areBothRestored(GroupRow recipient, CatalogueState catalogue) {
-        GroupRow own = catalogue.group(state.origin().group());
-        return own != null
-                && own.firstMembers().isEmpty()
-                && recipient.firstMembers().isEmpty();
+    private Binding bindingTo(GroupRow first) {
+        return new Binding(recipients.clusterId(), first.id(), ownCluster);
+    }
+
+    /** Whether the binding may have been made before this group was restored or recovered. */
+    private boolean isInherited(Binding binding, CatalogueState catalogue) {
+        return binding.equals(Binding.NONE)
+                ? isRestored(catalogue.group(state.origin().group()))
+                : binding.senderCluster() != ownCluster;
+    }
+
+    private static boolean isRestored(@Nullable GroupRow row) {
+        return row != null && row.firstMembers().isEmpty();
+    }
+
+    /** A restored sender goes on with a restored successor: both may be from one backup, and otherwise the recipient finds a gap. */
+    private boolean hasLostRecipient(String name, Binding binding, CatalogueState catalogue) {
+        GroupRow first = catalogue.first(name);
+        if (binding.equals(Binding.NONE)) {
+            return first == null && catalogue.deletions().declared().contains(name);
+        } else if (binding.cluster() != recipients.clusterId()) {
+            return first == null;
+        } else if (first == null) {
+            return catalogue.nextGroup() > binding.group();
+        }
+        return first.id() > binding.group() && !(isInherited(binding, catalogue) && isRestored(first));
+    }
+
+    private boolean awaitsRestore(String name, CatalogueState catalogue) {
+        Binding binding = state.bindingOf(name);
+        return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
     }
 
     /** Forgets deleted recipients that have no pending messages too. Otherwise the first message to a successor would be returned. */
@@ -132,6 +165,7 @@ public final class AddressBook {
             return;
         }
         List<EffectEntry> corrections = state.recipients().stream()
+                .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
                 .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
                 .limit(MAX_CORRECTIONS)
                 .toList();
@@ -150,5 +184,13 @@ public final class AddressBook {
                 worker.<@Nullable Object>reply(
                         applied -> end.run(),
                         failure -> worker.schedule(end, proposals.timing().tickNanos())));
+    }
+
+    /** In another cluster, the record stays for the restore of the recipient, and any group of its name takes the messages. */
+    private boolean mayForget(String name) {
+        Binding binding = state.bindingOf(name);
+        return binding != null
+                && (binding.equals(Binding.NONE) || binding.cluster() == recipients.clusterId())
+                && !state.hasPendingMessages(name);
     }
 }

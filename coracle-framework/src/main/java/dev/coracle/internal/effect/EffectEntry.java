@@ -151,11 +151,7 @@ public sealed interface EffectEntry {
     record Bind(String recipient, int shards, Binding binding) implements EffectEntry {
         @Override
         public byte[] encode() {
-            return start(9).text(recipient)
-                    .int32(shards)
-                    .int64(binding.cluster())
-                    .int64(binding.group())
-                    .toByteArray();
+            return binding.write(start(9).text(recipient).int32(shards)).toByteArray();
         }
     }
 
@@ -167,15 +163,8 @@ public sealed interface EffectEntry {
     record Abandon(String recipient, Binding binding, EffectId last) implements EffectEntry {
         @Override
         public byte[] encode() {
-            return Item.writeId(
-                            last,
-                            start(10).text(recipient).int64(binding.cluster()).int64(binding.group()))
-                    .toByteArray();
+            return Item.writeId(last, binding.write(start(10).text(recipient))).toByteArray();
         }
-    }
-
-    private static Binding readBinding(ByteReader in) throws MalformedException {
-        return new Binding(in.int64("cluster"), in.int64("group"));
     }
 
     private static ByteWriter start(int type) {
@@ -203,8 +192,8 @@ public sealed interface EffectEntry {
                         in.rest());
             case 7 -> new Release(in.int64("cluster"));
             case 8 -> new AcceptGap(in.text("group"));
-            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), readBinding(in));
-            case 10 -> new Abandon(in.text("recipient"), readBinding(in), Item.readId(in));
+            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), Binding.read(in));
+            case 10 -> new Abandon(in.text("recipient"), Binding.read(in), Item.readId(in));
             default ->
                 throw new MalformedException(
                         "type",

@@ -165,6 +165,10 @@ public final class EffectState {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
 
+    public synchronized boolean hasPendingMessages(String recipient) {
+        return outboxes.hasPending(recipient);
+    }
+
     public synchronized int countDueTimers(long nowMillis, int limit) {
         return timers.countDue(nowMillis, limit);
     }
@@ -217,6 +221,7 @@ public final class EffectState {
                     out.writeUTF(bound.getKey());
                     out.writeLong(bound.getValue().cluster());
                     out.writeLong(bound.getValue().group());
+                    out.writeLong(bound.getValue().senderCluster());
                 }
             }
             out.close();
@@ -250,7 +255,7 @@ public final class EffectState {
         read.timers.read(in);
         read.keys.read(in);
         for (int left = version == VERSION ? in.readInt() : 0; left > 0; left--) {
-            read.outboxes.bindings.put(in.readUTF(), new Binding(in.readLong(), in.readLong()));
+            read.outboxes.bindings.put(in.readUTF(), new Binding(in.readLong(), in.readLong(), in.readLong()));
         }
         if (in.read() >= 0) {
             throw new IOException("bytes follow the end of the snapshot's effects");

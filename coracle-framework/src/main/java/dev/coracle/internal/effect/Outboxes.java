@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /** The pending events and messages of a group. Not thread-safe. */
 final class Outboxes {
@@ -97,7 +98,7 @@ final class Outboxes {
 
     void bind(String recipient, Binding binding) {
         Binding known = bindingOf(recipient);
-        if (known.cluster() != binding.cluster() || known.group() < binding.group()) {
+        if (known.cluster() != binding.cluster() || known.group() <= binding.group()) {
             bindings.put(recipient, binding);
         }
     }
@@ -110,12 +111,7 @@ final class Outboxes {
         }
         bindings.remove(recipient);
         Integer count = shards.remove(recipient);
-        List<Address> addresses = count == null
-                ? List.of(new Address(Address.Kind.UNRESOLVED, recipient))
-                : GroupNames.ofSet(recipient, count).stream()
-                        .map(Address::ofGroup)
-                        .toList();
-        for (Address address : addresses) {
+        for (Address address : addressesOf(recipient, count)) {
             Outbox outbox = outboxes.remove(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
                 Item item = outbox.get(place);
@@ -128,6 +124,18 @@ final class Outboxes {
             }
         }
         return removed;
+    }
+
+    boolean hasPending(String recipient) {
+        return addressesOf(recipient, shards.get(recipient)).stream().anyMatch(address -> size(address) > 0);
+    }
+
+    private static List<Address> addressesOf(String recipient, @Nullable Integer count) {
+        return count == null
+                ? List.of(new Address(Address.Kind.UNRESOLVED, recipient))
+                : GroupNames.ofSet(recipient, count).stream()
+                        .map(Address::ofGroup)
+                        .toList();
     }
 
     void dropMessages() {

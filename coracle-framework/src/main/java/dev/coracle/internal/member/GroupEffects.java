@@ -59,7 +59,7 @@ public final class GroupEffects implements AutoCloseable {
 
         Activation activation =
                 new Activation(rules, settings, identity, proposals, resources.timer, gate, context.versions());
-        AddressBook addresses = new AddressBook(state, context.recipients(), proposals, worker);
+        AddressBook addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
         Lanes lanes = new Lanes(
                 state,
                 new Publishers(settings, resources.threads::publishers, identity.clusterId()),
