@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,6 +39,9 @@ final class CreationRace {
 
     /** Longer than a pool keeps a spare thread, and than the timers of the last requests keep their objects. */
     private static final Duration REST = Duration.ofSeconds(70);
+
+    /** The shared log and the root group keep a limited number of segments and snapshots, which a new host has not reached. */
+    private static final Pattern HOSTS_OWN = Pattern.compile("/host-\\d/(log|groups/0+)/");
 
     private final Trials trials;
     private final Site site;
@@ -136,7 +140,13 @@ final class CreationRace {
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"));
                 Stream<Path> files = Files.walk(site.folder())) {
             needs.put("descriptors", descriptors.count());
-            needs.put("files", files.count());
+            List<Path> all = files.toList();
+            needs.put("files", (long) all.size());
+            needs.put(
+                    "files beside those of the log and the root group",
+                    all.stream()
+                            .filter(file -> !HOSTS_OWN.matcher(file.toString()).find())
+                            .count());
         }
         return needs;
     }

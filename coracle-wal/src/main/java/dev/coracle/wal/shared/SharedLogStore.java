@@ -28,6 +28,9 @@ import java.util.function.LongFunction;
  * cannot be replaced, and a commit index must not exceed the group's last index.
  */
 public final class SharedLogStore implements LogStore {
+    /** Only a round forgets dropped groups, and frees the journal of their entries. So this many of them begin one. */
+    private static final int DROPS_PER_ROUND = 64;
+
     private final WalLogStore wal;
     private final Map<Long, GroupLog> groups;
     private final GroupReader reader;
@@ -46,6 +49,9 @@ public final class SharedLogStore implements LogStore {
 
     /** The journal's weight when the current round began. */
     private long roundWeight;
+
+    /** The groups that were dropped since the current round began. */
+    private int drops;
 
     /** How far housekeeping had come at the last refusal. It stands still if either it or the storage thread hangs. */
     private volatile long filedAtRefusal;
@@ -242,6 +248,7 @@ public final class SharedLogStore implements LogStore {
                 journal.abort();
                 throw e;
             }
+            drops++;
         }
     }
 
@@ -331,10 +338,11 @@ public final class SharedLogStore implements LogStore {
                 journal.recordSummary(housekeeping.round(), roundWeight);
                 housekeeping.recorded();
             } else if (phase == SharedHousekeeping.Phase.IDLE
-                    && journal.weight() >= options.summaryBytes()
+                    && (journal.weight() >= options.summaryBytes() || drops >= DROPS_PER_ROUND)
                     && journal.makeRoom(0)) {
                 long index = journal.cut();
                 roundWeight = journal.weight();
+                drops = 0;
                 housekeeping.begin(index);
             }
         } catch (Error e) {

@@ -368,6 +368,24 @@ final class SharedLogStoreTest {
     }
 
     @Test
+    void manyDropsBeginARound() throws StorageException, IOException {
+        SharedFixture run = new SharedFixture(new SharedLogOptions(SharedFixture.JOURNAL, 1 << 20, 2_000, 300));
+        SharedLogStore store = run.open();
+        for (long key = 1; key < 64; key++) {
+            store.drop(key);
+        }
+        run.settle(store);
+
+        Path summaries = SharedFixture.ROOT.resolve("log/snap");
+        assertThat(run.disk.list(summaries)).isEmpty();
+
+        store.drop(64);
+        run.settle(store);
+
+        assertThat(run.disk.list(summaries)).hasSize(1);
+    }
+
+    @Test
     void aDropDuringARoundIsAtomicAtEveryPowerCut() throws StorageException, IOException {
         boolean completed = false;
         for (int at = 1; !completed; at++) {
