@@ -93,7 +93,8 @@ class RepairAndRestoreTest {
         replica.snapshot().join();
         replica.close();
         damaged.add(host);
-        assertThatThrownBy(() -> hosts.get(host).restart(group).join()).hasMessageContaining("the snapshot is damaged");
+        assertThatThrownBy(() -> hosts.get(host).restart(group).join())
+                .hasMessageContainingAll("the snapshot is damaged", "`cluster repair " + group + " --on " + host + "`");
     }
 
     @ParameterizedTest

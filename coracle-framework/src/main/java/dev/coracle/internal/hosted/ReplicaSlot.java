@@ -448,7 +448,14 @@ public final class ReplicaSlot {
     public @Nullable String whyStopped() {
         StartedReplica last = started;
         StopReason reason = last == null ? null : last.lifecycle().stopReason();
-        return reason == null ? refusal : reason.text();
+        if (reason == null) {
+            return refusal;
+        }
+        // The text may advise to replace the member, which here would be a whole host.
+        return FailureAdvice.suspectsFiles(reason)
+                ? reason.text() + ". On a host, `cluster repair " + name + " --on " + host
+                        + "` replaces this replica alone"
+                : reason.text();
     }
 
     /** Why there is no {@link #running} replica, as a sentence that names the group. */
