@@ -29,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +60,12 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     private final Map<Integer, RaftHostProcess> running = new HashMap<>();
     private final Set<Long> startedIds = new HashSet<>();
     private CatalogueChecker catalogueChecker;
+
+    /** The groups that no host declares, by cluster id. */
+    private final Map<Long, CreatedGroup> created = new HashMap<>();
+
+    /** The directories of all replicas that have started. */
+    private final Set<Path> usedDirectories = new HashSet<>();
 
     /** Hears of the start of each replica whose group no host declares. */
     public interface CreatedGroups {
@@ -91,6 +98,11 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     public void setAtCreatedGroup(CreatedGroups listener) {
         createdGroups = listener;
+    }
+
+    /** Tells whether a replica has ever started in such a directory, on any host. */
+    public boolean wasUsed(Path directory) {
+        return usedDirectories.contains(directory);
     }
 
     /** Returns the names of the groups of a declaration. */
@@ -188,6 +200,10 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         for (HostedGroup<?, ?> group : groups) {
             group.afterTurn(host, turned);
         }
+        RaftHostProcess process = running.get(host);
+        if (process != null) {
+            process.created().values().forEach(group -> group.afterTurn(host, turned));
+        }
     }
 
     private @Nullable Violation machineViolation() {
@@ -230,6 +246,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     public void setDamaged(int host, boolean damaged) {
         super.setDamaged(host, damaged);
         groups.forEach(group -> group.setDamaged(host, damaged));
+        created.values().forEach(group -> group.setDamaged(host, damaged));
     }
 
     @Override
@@ -298,7 +315,12 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         @SuppressWarnings("unchecked") // The group's type has made the machine.
         public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
                 World.Replica replica, StateMachine<C, R> machine) {
+            usedDirectories.add(MemberFiles.replica(replica.key()));
             if (createdGroups != null && !byName.containsKey(replica.group())) {
+                CreatedGroup group = created.computeIfAbsent(
+                        replica.clusterId(), id -> new CreatedGroup(processes, calls(), replica));
+                group.onStart(host, replica);
+                process.created().put(replica.group(), group);
                 createdGroups.onStart(host, replica, machine);
                 return machine;
             }
@@ -309,6 +331,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         @Override
         public void onNode(String group, RaftNode node) {
             process.onNode(group, node);
+            Optional.ofNullable(process.created().get(group)).ifPresent(started -> started.onNode(host, node));
         }
     }
 }

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** One process that runs a {@link RaftHost}, and the groups that it declares. */
@@ -20,6 +21,7 @@ public final class RaftHostProcess {
 
     private final Map<String, GroupType<?, ?, ?>> types = new HashMap<>();
     private final Map<String, RaftNode> nodes = new HashMap<>();
+    private final Map<String, CreatedGroup> created = new TreeMap<>();
     private @Nullable RaftNode root;
     private @Nullable RaftHost host;
 
@@ -64,6 +66,11 @@ public final class RaftHostProcess {
     @Nullable
     RaftNode node(String group) {
         return nodes.get(group);
+    }
+
+    /** The group that has started here last under each name that no host declares. */
+    Map<String, CreatedGroup> created() {
+        return created;
     }
 
     void declare(String group, GroupType<?, ?, ?> type) {

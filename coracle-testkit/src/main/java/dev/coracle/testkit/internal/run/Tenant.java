@@ -102,5 +102,6 @@ final class Tenant implements ActiveStateMachine<String, String>, QueryableState
         }
         marks.clear();
         marks.addAll(List.of(new String(in.readAllBytes(), StandardCharsets.UTF_8).split(" ", -1)));
+        marks.remove("");
     }
 }

@@ -3,7 +3,6 @@ package dev.coracle.testkit.internal.run;
 import dev.coracle.World;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.ViolationSink;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -62,11 +61,6 @@ final class TenantLedger {
     /** The cluster ids that a name has had so far. */
     List<Long> clustersOf(String name) {
         return livesOf(name).map(World.Replica::clusterId).toList();
-    }
-
-    /** The keys of all replicas that have started. */
-    Collection<Long> keys() {
-        return keys.values();
     }
 
     void end(List<Long> clusters) {

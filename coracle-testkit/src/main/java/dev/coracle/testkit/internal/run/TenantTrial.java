@@ -10,7 +10,6 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
-import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.cluster.Operator;
@@ -368,8 +367,7 @@ final class TenantTrial {
 
     /** Whether a directory may be that of a restore that has failed, which its host keeps for longer than a run lasts. */
     boolean mayBeOfFailedRestore(Path directory) {
-        return hasFailedRestore
-                && ledger.keys().stream().map(MemberFiles::replica).noneMatch(directory::equals);
+        return hasFailedRestore && !cluster.wasUsed(directory);
     }
 
     /** Empty if there is no such group, or it may have lost its majority. */
