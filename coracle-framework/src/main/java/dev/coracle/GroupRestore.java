@@ -37,6 +37,7 @@ public final class GroupRestore {
     private final @Nullable String name;
     private final boolean replaces;
     private final boolean publishes;
+    private final StoreRevisions revisions;
 
     private GroupRestore(
             InputStream backup,
@@ -44,18 +45,20 @@ public final class GroupRestore {
             Set<String> only,
             @Nullable String name,
             boolean replaces,
-            boolean publishes) {
+            boolean publishes,
+            StoreRevisions revisions) {
         this.backup = backup;
         this.type = type;
         this.only = only;
         this.name = name;
         this.replaces = replaces;
         this.publishes = publishes;
+        this.revisions = revisions;
     }
 
     /** The groups in a backup of hosts, with the names and types that they had. */
     public static GroupRestore ofHosts(InputStream backup) {
-        return new GroupRestore(backup, null, Set.of(), null, false, false);
+        return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE);
     }
 
     /**
@@ -65,7 +68,13 @@ public final class GroupRestore {
      */
     public static GroupRestore ofGroup(String name, String type, InputStream backup) {
         return new GroupRestore(
-                backup, GroupNames.require("type", type), Set.of(), GroupNames.require("name", name), false, false);
+                backup,
+                GroupNames.require("type", type),
+                Set.of(),
+                GroupNames.require("name", name),
+                false,
+                false,
+                StoreRevisions.LARGE);
     }
 
     /** Only some groups of a backup of hosts. The name of a set stands for all its shards. */
@@ -73,22 +82,28 @@ public final class GroupRestore {
         if (groups.length == 0 || type != null) {
             throw new IllegalArgumentException("only: needs at least one name, and a backup of hosts");
         }
-        return new GroupRestore(backup, null, new TreeSet<>(List.of(groups)), name, replaces, publishes);
+        return new GroupRestore(backup, null, new TreeSet<>(List.of(groups)), name, replaces, publishes, revisions);
     }
 
     /** Gives the only group, which may be a shard, another name. As a copy, it does not deliver the original's pending messages. */
     public GroupRestore as(String newName) {
-        return new GroupRestore(backup, type, only, GroupNames.require("as", newName), replaces, publishes);
+        return new GroupRestore(backup, type, only, GroupNames.require("as", newName), replaces, publishes, revisions);
     }
 
     /** Replaces groups that exist, <b>and loses their present state</b>. Their clients go on. Without this, they are refused. */
     public GroupRestore replacing() {
-        return new GroupRestore(backup, type, only, name, true, publishes);
+        return new GroupRestore(backup, type, only, name, true, publishes, revisions);
     }
 
     /** Lets the groups publish their events at once. Otherwise they wait for {@link EffectsControl#releasePublishers}. */
     public GroupRestore publishing() {
-        return new GroupRestore(backup, type, only, name, replaces, true);
+        return new GroupRestore(backup, type, only, name, replaces, true, revisions);
+    }
+
+    /** Chooses the revisions at which restored stores go on. */
+    public GroupRestore revisions(StoreRevisions value) {
+        return new GroupRestore(
+                backup, type, only, name, replaces, publishes, Objects.requireNonNull(value, "revisions"));
     }
 
     /** Returns the names of the restored groups. */
@@ -119,7 +134,7 @@ public final class GroupRestore {
         if (name != null) {
             return runOne(restore, declarations.get(0).traits().type(), wanted);
         }
-        restore.run(new RestoreStep.Request(declarations, chosen, replaces), backup, wanted, publishes);
+        restore.run(new RestoreStep.Request(declarations, chosen, replaces), backup, wanted, publishes, revisions);
         return chosen;
     }
 
@@ -134,7 +149,7 @@ public final class GroupRestore {
     private List<String> runOne(LiveRestore restore, String itsType, List<Boolean> wanted) throws IOException {
         List<String> groups = List.of(Objects.requireNonNull(name));
         Declaration declared = new Declaration(groups.get(0), 0, new GroupTraits(itsType, Kinds.NONE, false), 0);
-        restore.run(new RestoreStep.Request(List.of(declared), groups, replaces), backup, wanted, publishes);
+        restore.run(new RestoreStep.Request(List.of(declared), groups, replaces), backup, wanted, publishes, revisions);
         return groups;
     }
 }

@@ -3,6 +3,7 @@ package dev.coracle.commands;
 import dev.coracle.GroupRecovery;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
+import dev.coracle.StoreRevisions;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -156,11 +157,19 @@ final class LifeOperations {
                         "Lets the groups publish their events at once. Otherwise they wait for `cluster effects --release`.")
         private boolean publish;
 
+        @Option(
+                names = "--small-revisions",
+                description =
+                        "Keeps a store's revisions below 10^14, for clients in Lua. Tokens fall if the store has ever run after a"
+                                + " restore or recovery without this option.")
+        private boolean small;
+
         @Override
         int run(HostClient hosts, PrintWriter out) {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 GroupRestore restore = ClusterCommand.isOfHosts(in) ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
+                restore = small ? restore.revisions(StoreRevisions.SMALL) : restore;
                 List<String> restored = hosts.restore(publish ? restore.publishing() : restore);
                 out.println("restored: "
                         + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))

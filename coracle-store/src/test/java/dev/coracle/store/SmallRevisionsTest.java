@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
+import dev.coracle.GroupRestore;
+import dev.coracle.HostClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
@@ -106,6 +108,39 @@ class SmallRevisionsTest {
                 Store store = Hosts.patient().on(hosts.add())) {
             assertThat(store.keys().put(Op.put("k", "")).join().revision()).isBetween(earliest, LIMIT);
         }
+    }
+
+    @Test
+    void soHasOneThatIsRestoredIntoRunningHosts() throws Exception {
+        try (Hosts hosts = new Hosts(folder)) {
+            RaftHost host = hosts.add();
+            try (Store store = Hosts.patient().on(host);
+                    HostClient client = HostClient.builder()
+                            .addresses(host.members().get(0).address())
+                            .requestTimeout(Duration.ofSeconds(30))
+                            .open()) {
+                store.keys()
+                        .put(Op.put("k", "x".repeat(50_000)).withTtl(Duration.ofHours(1)))
+                        .join();
+                long earliest = System.currentTimeMillis() / 100 * 1000;
+
+                client.restore(replacementOf(host).revisions(StoreRevisions.SMALL));
+                assertThat(store.keys().put(Op.put("l", "")).join().revision()).isBetween(earliest, LIMIT);
+
+                client.restore(replacementOf(host));
+                assertThat(store.keys().put(Op.put("l", "")).join().revision()).isGreaterThan(LIMIT);
+                assertThatThrownBy(() -> client.restore(replacementOf(host).revisions(StoreRevisions.SMALL)))
+                        .hasMessageContainingAll("nothing was restored", "they must not fall");
+            }
+        }
+    }
+
+    private static GroupRestore replacementOf(RaftHost host) throws Exception {
+        host.replicas().values().forEach(replica -> replica.snapshot().join());
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        host.backup(backup);
+        return GroupRestore.ofHosts(new ByteArrayInputStream(backup.toByteArray()))
+                .replacing();
     }
 
     @Test

@@ -158,10 +158,7 @@ public final class HostRestore {
             throw refused("the backups hold " + streams.size() + " groups, and one host runs at most "
                     + CatalogueState.MAX_REPLICAS + ". Start enough empty hosts, and restore into the running cluster");
         }
-        if (revisions == StoreRevisions.SMALL
-                && declarations.values().stream().noneMatch(declared -> isStore(declared.traits()))) {
-            throw SmallRevisions.notOfStore();
-        }
+        SmallRevisions.requireStore(revisions, declarations.values());
         for (Declaration declared : declarations.values()) {
             List<String> missing = new ArrayList<>(declared.groupNames());
             missing.removeAll(streams.keySet());
@@ -172,10 +169,6 @@ public final class HostRestore {
                         + " of those shards");
             }
         }
-    }
-
-    private static boolean isStore(GroupTraits traits) {
-        return traits.kind().equals(Kinds.STORE);
     }
 
     static StartException refused(String reason) {
@@ -194,18 +187,15 @@ public final class HostRestore {
             SnapshotStore snapshots =
                     CheckpointStore.forStreams(new Checkpoints(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
-            SmallRevisions small =
-                    revisions == StoreRevisions.SMALL && isStore(traits) ? new SmallRevisions(traits.kind()) : null;
-            Refounding group = new Refounding(id, entry -> {
-                if (small != null) {
-                    small.readEntry(entry);
-                }
-                commit(log, entry);
-            });
-            RestoredLog restored = group.fill(reader, row.name(), traits, RestoredLog.Snapshots.of(snapshots, log));
+            SmallRevisions small = SmallRevisions.ifWanted(revisions, traits);
+            Backup.EntrySink entries = entry -> commit(log, entry);
+            Refounding group = new Refounding(id, small == null ? entries : small.beforeEntries(entries));
+            RestoredLog.Snapshots store = RestoredLog.Snapshots.of(snapshots, log);
+            RestoredLog restored =
+                    group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
             EntryId last = found(log, restored.last(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
             if (small != null) {
-                small.readSnapshot(snapshots, reader.head().snapshot());
+
                 commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
             } else if (publishes) {
                 group.release(restored, last, row.clusterId());

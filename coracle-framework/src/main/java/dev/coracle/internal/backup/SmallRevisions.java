@@ -1,8 +1,11 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.StartException;
+import dev.coracle.StoreRevisions;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.state.Pieces;
@@ -16,11 +19,13 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -58,16 +63,45 @@ public final class SmallRevisions {
         otherApplication = !Kinds.match(kind, Kinds.STORE);
     }
 
+    /** Null unless a hosted group is a store that is to keep small revisions. */
+    public static @Nullable SmallRevisions ifWanted(StoreRevisions revisions, GroupTraits traits) {
+        return revisions == StoreRevisions.SMALL && traits.kind().equals(Kinds.STORE)
+                ? new SmallRevisions(Kinds.STORE)
+                : null;
+    }
+
+    /** Refuses small revisions for groups among which there is no store. */
+    public static void requireStore(StoreRevisions revisions, Collection<Declaration> groups) throws StartException {
+        if (revisions == StoreRevisions.SMALL
+                && groups.stream().allMatch(group -> ifWanted(revisions, group.traits()) == null)) {
+            throw notOfStore();
+        }
+    }
+
     public void readSnapshot(SnapshotStore snapshots, SnapshotMetadata snapshot) throws IOException, StorageException {
         if (snapshot.index() > 0) {
             try (SnapshotStore.Source source = snapshots.open(0, snapshot.id())) {
-                read(new DataInputStream(new BufferedInputStream(source.data())));
+                DataInputStream in = new DataInputStream(new BufferedInputStream(source.data()));
+                read(SnapshotHead.read(in), in);
             }
         }
     }
 
-    private void read(DataInputStream in) throws IOException {
-        if (SnapshotHead.read(in).effects()) {
+    /** Reads the beginning of a snapshot on its way to {@code next}. */
+    public RestoredLog.Snapshots beforeSnapshot(RestoredLog.Snapshots next) {
+        return (metadata, head, rest) -> {
+            InputStream buffered = new BufferedInputStream(rest);
+            buffered.mark(Integer.MAX_VALUE);
+            read(head, new DataInputStream(buffered));
+            buffered.reset();
+            // Otherwise the buffer would grow to the whole snapshot.
+            buffered.mark(0);
+            next.write(metadata, head, buffered);
+        };
+    }
+
+    private void read(SnapshotHead head, DataInputStream in) throws IOException {
+        if (head.effects()) {
             Pieces.readFrom(in).transferTo(OutputStream.nullOutputStream());
         }
         if (!Arrays.equals(in.readNBytes(SNAPSHOT_MAGIC.length), SNAPSHOT_MAGIC)) {
@@ -83,6 +117,14 @@ public final class SmallRevisions {
         }
         in.skipNBytes((long) LEASE_BYTES * in.readInt());
         ofSnapshot = clusterId == 0 ? null : new Binding(ByteBuffer.wrap(begin(clusterId)), in.readLong());
+    }
+
+    /** Reads each entry on its way to {@code next}. */
+    public Backup.EntrySink beforeEntries(Backup.EntrySink next) {
+        return entry -> {
+            readEntry(entry);
+            next.accept(entry);
+        };
     }
 
     public void readEntry(Entry entry) {
@@ -133,7 +175,7 @@ public final class SmallRevisions {
         return large;
     }
 
-    static StartException notOfStore() {
+    private static StartException notOfStore() {
         return new StartException(
                 StartException.Kind.REFUSED,
                 "small revisions: this is not the data of a store that has started; go on without that option");

@@ -2,12 +2,14 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Member;
 import dev.coracle.StartException;
+import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.FetchedData;
 import dev.coracle.internal.backup.Refounding;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredLog;
+import dev.coracle.internal.backup.SmallRevisions;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
@@ -62,7 +64,12 @@ public final class LiveRestore {
      * @param backups the backups of groups, one after the other
      * @param wanted whether each of those is restored, or passed over
      */
-    public void run(RestoreStep.Request request, InputStream backups, List<Boolean> wanted, boolean publishes)
+    public void run(
+            RestoreStep.Request request,
+            InputStream backups,
+            List<Boolean> wanted,
+            boolean publishes,
+            StoreRevisions revisions)
             throws IOException {
         byte[] reply = call(0, request.write(RestoreStep.PLAN.to(0)).int64(leftNanos()));
         if (!(CatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
@@ -70,11 +77,12 @@ public final class LiveRestore {
         }
         int version = 0;
         try {
+            SmallRevisions.requireStore(revisions, plan.declarations());
             Iterator<Founding> foundings = plan.foundings().iterator();
             for (Iterator<Boolean> each = wanted.iterator(); foundings.hasNext(); ) {
                 Backup.Reader reader = new Backup.Reader(backups);
                 if (each.next()) {
-                    version = Math.max(version, send(reader, foundings.next(), plan, publishes));
+                    version = Math.max(version, send(reader, foundings.next(), plan, publishes, revisions));
                 } else {
                     reader.data().transferTo(OutputStream.nullOutputStream());
                     reader.readEntries(entry -> {});
@@ -114,7 +122,7 @@ public final class LiveRestore {
     }
 
     /** Returns the application's version that the group requires. */
-    private int send(Backup.Reader reader, Founding founding, Found plan, boolean publishes)
+    private int send(Backup.Reader reader, Founding founding, Found plan, boolean publishes, StoreRevisions revisions)
             throws IOException, StartException, StorageException {
         GroupTraits traits = plan.declarations().stream()
                 .filter(declared -> declared.name().equals(GroupNames.setOf(founding.group())))
@@ -131,14 +139,18 @@ public final class LiveRestore {
                 begun.add(founding.seed().key());
             }
         });
-        Refounding group = new Refounding(founding.memberId(), sender);
-        RestoredLog restored = group.fill(reader, founding.group(), traits, sender);
+        SmallRevisions small = SmallRevisions.ifWanted(revisions, traits);
+        Refounding group = new Refounding(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
+        RestoredLog restored =
+                group.fill(reader, founding.group(), traits, small == null ? sender : small.beforeSnapshot(sender));
         if (restored.required().level() > Version.LEVEL) {
             throw new IOException(
                     "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
         }
         EntryId last = group.found(restored.last(), world.timeMillis(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
-        if (publishes) {
+        if (small != null) {
+            sender.accept(small.entryAfter(last, founding.clusterId(), world.timeMillis()));
+        } else if (publishes) {
             group.release(restored, last, founding.clusterId());
         }
         sender.end();
