@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -151,6 +152,45 @@ class RepairAndRestoreTest {
                 .join();
         assertThat(IntStream.rangeClosed(1, 3).mapToLong(host -> total(host, "g")))
                 .containsOnly(8L);
+    }
+
+    @Test
+    void noReplicaIsDroppedForASurvivorWhoseFilesHaveRotted() throws Exception {
+        GroupType<String, Long, Scripted> type = EffectsFixtureTest.ON_DISK;
+        hosts.startThree(host -> host.group("g", type));
+        client.client("g", type).propose("one").join();
+        for (int host = 1; host <= 3; host++) {
+            Raft<?, ?, ?> replica = hosts.get(host).replica("g").orElseThrow();
+            replica.read(machine -> 0).join();
+            replica.snapshot().join();
+        }
+        for (int host = 1; host <= 3; host++) {
+            hosts.get(host).replica("g").orElseThrow().close();
+            flipBit(host);
+        }
+        for (int host = 1; host <= 2; host++) {
+            RaftHost broken = hosts.get(host);
+            assertThatThrownBy(() -> broken.restart("g").join()).hasMessageContaining("has stopped");
+        }
+
+        assertThatThrownBy(() -> client.recover("g").join()).hasMessageContaining("on node 3, is damaged too");
+
+        flipBit(3);
+        assertThat(client.recover("g").join().survivor()).isEqualTo(3);
+        assertThat(client.client("g", type).query("one").join()).isOne();
+    }
+
+    /** Damages or mends the checkpoints of a host's only group. */
+    private void flipBit(int host) throws IOException {
+        try (Stream<Path> all = Files.walk(hosts.directory(host).resolve("groups"))) {
+            for (Path file : all.filter(path ->
+                            Files.isRegularFile(path) && path.toString().matches(".*/groups/0*[1-9a-f]/checkpoints/.*"))
+                    .toList()) {
+                byte[] bytes = Files.readAllBytes(file);
+                bytes[bytes.length / 2] ^= 1;
+                Files.write(file, bytes);
+            }
+        }
     }
 
     @Test

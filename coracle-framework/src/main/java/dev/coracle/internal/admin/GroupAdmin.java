@@ -14,6 +14,7 @@ public record GroupAdmin(
         GroupCreator creator,
         GroupDeleter deleter,
         ReplicaRepair repair,
+        SurvivorCheck survivors,
         GroupRecoverer recoverer,
         RestorePlanner restores,
         SeedReceiver seeds) {
@@ -35,11 +36,13 @@ public record GroupAdmin(
             long seed) {
         // All that draw from it run on the root group's worker.
         SplittableRandom random = new SplittableRandom(seed);
+        SurvivorCheck survivors = new SurvivorCheck(host, editor, replicas, files, diskWorker);
         return new GroupAdmin(
                 new GroupCreator(editor, replicas, types, random),
                 new GroupDeleter(editor),
                 new ReplicaRepair(host, editor, replicas),
-                new GroupRecoverer(host, editor, replicas, contacts, caller, random),
+                survivors,
+                new GroupRecoverer(host, editor, survivors, contacts, caller, random),
                 new RestorePlanner(editor, types, random),
                 new SeedReceiver(host, editor, replicas, files, diskWorker));
     }

@@ -15,8 +15,6 @@ import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.catalogue.Seed;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosted.ReplicaFacts;
-import dev.coracle.internal.hosted.ReplicaSet;
-import dev.coracle.internal.hosted.ReplicaSlot;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.placement.CatalogueEditor;
 import dev.coracle.internal.planning.Survey;
@@ -45,7 +43,7 @@ public final class GroupRecoverer {
 
     private final long host;
     private final CatalogueEditor editor;
-    private final ReplicaSet replicas;
+    private final SurvivorCheck own;
     private final GroupContacts contacts;
     private final Caller caller;
     private final RandomGenerator random;
@@ -53,22 +51,16 @@ public final class GroupRecoverer {
     GroupRecoverer(
             long host,
             CatalogueEditor editor,
-            ReplicaSet replicas,
+            SurvivorCheck own,
             GroupContacts contacts,
             Caller caller,
             RandomGenerator random) {
         this.host = host;
         this.editor = editor;
-        this.replicas = replicas;
+        this.own = own;
         this.contacts = contacts;
         this.caller = caller;
         this.random = random;
-    }
-
-    /** This host's answer to another one's recovery. */
-    public ReplicaFacts factsOf(String group) {
-        ReplicaSlot slot = replicas.slot(group);
-        return slot == null ? ReplicaFacts.NONE : slot.facts();
     }
 
     /** Replies with the plan, which is carried out unless this is a dry run. */
@@ -110,13 +102,13 @@ public final class GroupRecoverer {
         CompletableFuture<?> ask(long id, Duration timeout) {
             String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
             CompletableFuture<ReplicaFacts> answer = id == host
-                    ? CompletableFuture.completedFuture(factsOf(group))
+                    ? own.factsOf(group, timeout.toNanos() / 2)
                     : Calls.send(
                                     caller,
                                     0,
                                     address,
                                     CallKind.REPLICA_FACTS,
-                                    Receiver.append(new ByteWriter().text(group), id),
+                                    Receiver.append(new ByteWriter().text(group).int64(timeout.toNanos() / 2), id),
                                     timeout)
                             .thenApply(Calls.decoding(address, ReplicaFacts::decode));
             return answer.thenAccept(told -> facts.put(id, told)).exceptionally(silence -> null);
@@ -141,6 +133,10 @@ public final class GroupRecoverer {
             long survivor = survivor(row, lost, answers);
             ReplicaFacts best = Objects.requireNonNull(facts.get(survivor));
             requireNoMajority(row, best, lost, silent);
+            if (!best.doubt().isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the best replica of \"" + group + "\", on " + Ids.nameOf(survivor) + ", " + best.doubt());
+            }
             plan = new GroupRecovery(group, survivor, best.last().index(), lost, silent);
             if (dryRun) {
                 return null;

@@ -53,8 +53,11 @@ record AdminCalls(CallHandler next, long host, GroupAdmin admin, Clock clock) im
                 }
                 case CallKind.REPLICA_FACTS -> {
                     String group = in.text("group");
+                    long waitNanos = deadline(in) - clock.nanoTime();
                     if (Receiver.accepts(in, host, responder)) {
-                        responder.answer(admin.recoverer().factsOf(group).encode());
+                        var unused = admin.survivors()
+                                .factsOf(group, Math.max(0, waitNanos))
+                                .thenAccept(facts -> responder.answer(facts.encode()));
                     }
                 }
                 case CallKind.RESTORE -> restore(RestoreStep.read(in), in, responder, done);

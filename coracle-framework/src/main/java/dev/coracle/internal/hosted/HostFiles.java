@@ -19,10 +19,14 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.shared.HostStorage;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +111,25 @@ public final class HostFiles {
     /** The snapshots of such a key, which also take the stream of a checkpoint. */
     public SnapshotStore newSnapshots(long key) throws StorageException {
         return CheckpointStore.forStreams(new Checkpoints(disk, storage.snapshotFiles(key)));
+    }
+
+    /** Reads all that a replica would start from, which may take minutes, and describes a fault. */
+    public Optional<String> findDamage(long key) {
+        Checkpoints checkpoints = new Checkpoints(disk, storage.snapshotsForReading(key));
+        // Once it is closed, it deletes nothing.
+        checkpoints.close();
+        try {
+            SnapshotMetadata snapshot = storage.verify(key);
+            if (snapshot.index() > 0) {
+                try (SnapshotStore.Source source =
+                        CheckpointStore.forStreams(checkpoints).open(0, snapshot.id())) {
+                    source.data().transferTo(OutputStream.nullOutputStream());
+                }
+            }
+            return Optional.empty();
+        } catch (StorageException | IOException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     long lastTerm(long key) {

@@ -13,10 +13,16 @@ import java.util.List;
  * @param mayBeDamaged whether it has stopped for a reason that may lie in its files
  * @param last the end of its log
  * @param voters their member ids; empty if it has not run
+ * @param doubt why the group cannot go on from its files at present; empty if they have been read, and are sound
  */
-public record ReplicaFacts(long clusterId, boolean mayBeDamaged, long term, EntryId last, List<Long> voters) {
+public record ReplicaFacts(
+        long clusterId, boolean mayBeDamaged, long term, EntryId last, List<Long> voters, String doubt) {
     /** Of a host without a replica. */
-    public static final ReplicaFacts NONE = new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of());
+    public static final ReplicaFacts NONE = new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of(), "");
+
+    public ReplicaFacts withDoubt(String text) {
+        return new ReplicaFacts(clusterId, mayBeDamaged, term, last, voters, text);
+    }
 
     public byte[] encode() {
         return new ByteWriter()
@@ -26,6 +32,7 @@ public record ReplicaFacts(long clusterId, boolean mayBeDamaged, long term, Entr
                 .int64(last.term())
                 .int64(last.index())
                 .ids(voters)
+                .text(doubt)
                 .toByteArray();
     }
 
@@ -36,6 +43,7 @@ public record ReplicaFacts(long clusterId, boolean mayBeDamaged, long term, Entr
                 in.bool("mayBeDamaged"),
                 in.int64("term"),
                 new EntryId(in.int64("lastTerm"), in.int64("lastIndex")),
-                in.ids("voters"));
+                in.ids("voters"),
+                in.text("doubt"));
     }
 }

@@ -396,7 +396,8 @@ public final class ReplicaSlot {
                         mayBeDamaged(),
                         view == null ? 0 : view.term(),
                         new EntryId(files.lastTerm(replica.key()), storedLog().lastIndex()),
-                        lastVoters());
+                        lastVoters(),
+                        "");
     }
 
     /** The host's way to the group's leader, for its own requests. */

@@ -60,6 +60,13 @@ final class GroupReader {
                 image.state(), snapshot, chain.terms().listBehind(snapshot.id()), chain.lastIndex());
     }
 
+    /** Reads a group's entries, and returns the snapshot from which it would start. */
+    SnapshotMetadata verify(GroupLog group) throws GroupStorageException {
+        GroupImage image = group.copy();
+        verify(group.key(), image.chain());
+        return newestSnapshot(image);
+    }
+
     private void verify(long key, EntryChain chain) throws GroupStorageException {
         for (EntryFile file : chain.files()) {
             for (EntryFile.Span span : file.spans()) {

@@ -7,6 +7,7 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
+import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -110,6 +111,20 @@ public final class HostStorage implements AutoCloseable {
     public long lastTerm(long key) throws StorageException {
         List<EntryId> terms = log().retainedTerms(key);
         return terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
+    }
+
+    /**
+     * Reads a replica's entries, and returns the snapshot from which it would start. Changes nothing, so the replica may run.
+     *
+     * @throws StorageException if a file is damaged, or was released meanwhile
+     */
+    public SnapshotMetadata verify(long key) throws StorageException {
+        return log().verify(key);
+    }
+
+    /** Returns a replica's snapshots for a reader that must change nothing. */
+    public FileSnapshotStore snapshotsForReading(long key) {
+        return FileSnapshotStore.forReading(disk, layout.snapshots(key), LogView.GROUP);
     }
 
     /** Returns the sorted keys that have a log, including damaged ones. */

@@ -103,6 +103,10 @@ public final class SharedLogStore implements LogStore {
                 .toList();
     }
 
+    SnapshotMetadata verify(long group) throws GroupStorageException {
+        return reader.verify(find(group));
+    }
+
     HostStorage.Extent extent(long group) {
         return find(group).extent();
     }
