@@ -164,7 +164,7 @@ public final class RaftHost implements AutoCloseable {
     /**
      * Creates a group, and completes when it takes commands and this host knows it. Does nothing more if the group exists with this
      * type, so it can be repeated after any failure. Fails with a {@link RaftException} that has the reason, for example if too few
-     * hosts have {@linkplain RaftHostBuilder#type registered} the type or have room.
+     * hosts have {@linkplain RaftHostBuilder#type registered} the type or have room. A name that hosts declare as a set of shards stands for that set.
      *
      * @param name as for {@link RaftHostBuilder#group}
      * @throws IllegalArgumentException if no group can have this name

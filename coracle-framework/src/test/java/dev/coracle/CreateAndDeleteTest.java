@@ -152,6 +152,9 @@ class CreateAndDeleteTest {
         assertThatThrownBy(() -> client.client("g", SUM).propose(1L).join()).hasMessageContaining("there is no group");
         old.create("g", SUM).join();
         assertThat(old.client("g", SUM).propose(1L).join()).isOne();
+        old.create("s", SUM).join();
+        assertThat(old.shards("s", SUM).all())
+                .allMatch(shard -> shard.propose(1L).join() == 1);
     }
 
     @Test
@@ -191,6 +194,7 @@ class CreateAndDeleteTest {
         host.replica("t7").orElseThrow().snapshot().join();
         assertThatThrownBy(() -> host.create("more", type).join())
                 .hasMessageContaining("no room: it runs 256 replicas");
+        assertThat(host.placement().join().hosts().get(0).problem()).isEqualTo("it runs 256 replicas");
         names.stream().map(host::delete).toList().forEach(CompletableFuture::join);
 
         until("no state and no file is left", () -> {

@@ -34,7 +34,17 @@ public final class GroupCreator {
     private static final int MAX_WAITING = 2 * CatalogueState.MAX_GROUPS;
 
     /** A request. It stops waiting for its name to become free at {@code patienceNanos}, in time to say why. */
-    private record Request(Declaration group, long patienceNanos, long deadlineNanos, Reply<Done> reply) {}
+    private record Request(Declaration group, long patienceNanos, long deadlineNanos, Reply<Done> reply) {
+        /** A name that hosts declare as a set of shards stands for that set. */
+        Request asDeclared(Survey answers) {
+            int shards = answers.declarers(group.name()).values().stream()
+                    .mapToInt(Declaration::shards)
+                    .max()
+                    .orElse(0);
+            return new Request(
+                    new Declaration(group.name(), shards, group.traits(), 0), patienceNanos, deadlineNanos, reply);
+        }
+    }
 
     private final CatalogueEditor editor;
     private final ReplicaSet replicas;
@@ -107,7 +117,7 @@ public final class GroupCreator {
                 nowNanos + Math.min(leftNanos, editor.timing().requestNanos()),
                 round::decide,
                 Replies.of(
-                        state -> endRound(round, request -> awaitLeader(request, state)),
+                        state -> endRound(round, request -> awaitLeader(request, state, 0)),
                         failure -> endRound(round, request -> request.reply.failed(failure))));
     }
 
@@ -121,15 +131,22 @@ public final class GroupCreator {
                 0);
     }
 
-    private void awaitLeader(Request request, CatalogueState state) {
-        GroupRow row = state.group(request.group.name());
+    private void awaitLeader(Request request, CatalogueState state, int shard) {
+        List<String> names = request.group.groupNames();
+        GroupRow row = state.group(names.get(shard));
         Route route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
         if (route == null) {
             submit(request, editor.timing().tickNanos() / 10);
             return;
         }
         Reply<Done> reply = Replies.of(
-                request.reply::done,
+                done -> {
+                    if (shard + 1 < names.size()) {
+                        editor.schedule(() -> awaitLeader(request, state, shard + 1), 0);
+                    } else {
+                        request.reply.done(done);
+                    }
+                },
                 failure -> request.reply.failed(Replies.failure(
                         Failure.Kind.UNKNOWN, "the group was recorded, but takes no commands: " + failure.text())));
         new Attempt<>(route, new AwaitLeaderTask(), request.deadlineNanos, reply).begin();
@@ -151,19 +168,26 @@ public final class GroupCreator {
             Planner planner = new Planner(state, answers, Set.of());
             Map<String, Declaration> added = new LinkedHashMap<>();
             Map<String, Arrangement> arrangements = new TreeMap<>();
+            int groups = 0;
+            requests.replaceAll(request -> request.asDeclared(answers));
             for (Iterator<Request> each = requests.iterator(); each.hasNext(); ) {
                 Request request = each.next();
                 Declaration group = request.group;
                 try {
                     NewGroups.requireAgreement(group, state, answers);
                     if (!state.has(group.name()) && !added.containsKey(group.name()) && isFree(request, state)) {
-                        NewGroups.requireRoom(state, added.size() + 1L);
+                        NewGroups.requireRoom(
+                                state, (long) groups + group.groupNames().size());
                         int count = types.replicas().getOrDefault(group.traits().type(), 0);
-                        Arrangement arrangement =
-                                planner.placeNow(group.name(), group.traits().type(), count);
+                        Map<String, Arrangement> placed = new TreeMap<>();
+                        group.groupNames()
+                                .forEach(name -> placed.put(
+                                        name,
+                                        planner.placeNow(name, group.traits().type(), count)));
                         added.put(group.name(), group);
+                        groups += placed.size();
                         if (count > 0) {
-                            arrangements.put(group.name(), arrangement);
+                            arrangements.putAll(placed);
                         }
                     }
                 } catch (IllegalArgumentException e) {

@@ -80,6 +80,8 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
         String problem = profile == null ? "it does not answer" : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
+        } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= CatalogueState.MAX_REPLICAS) {
+            problem = "it runs " + CatalogueState.MAX_REPLICAS + " replicas";
         } else if (problem.isEmpty() && avoided.contains(id)) {
             problem = "a recent move to it has failed";
         }
