@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import dev.coracle.RaftHost;
+import dev.coracle.StopReason;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
@@ -8,6 +9,7 @@ import dev.coracle.node.StorageObserver;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
@@ -40,8 +42,12 @@ class HostActuatorAutoConfiguration {
             RaftHost host,
             ApplicationEventPublisher events,
             ObjectProvider<ApplicationAvailability> availability,
+            ObjectProvider<MachineGroup> machine,
             Environment environment) {
-        return LivenessReporter.after(availability, host.stopped(), Group.APPLICATION, environment, events);
+        MachineGroup group = machine.getIfAvailable();
+        CompletableFuture<StopReason> stopped =
+                group == null ? host.stopped() : group.replaced().applyToEither(host.stopped(), reason -> reason);
+        return LivenessReporter.after(availability, stopped, Group.APPLICATION, environment, events);
     }
 
     /** The status page, once the application exposes it. */

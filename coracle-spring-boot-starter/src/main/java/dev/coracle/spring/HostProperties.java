@@ -18,6 +18,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  * @param zone The failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
  * @param leaderZone The zone whose replicas should lead those groups.
  * @param createdTypes Names of GroupType beans' types whose groups are created at run time. No group is declared for them.
+ * @param repair Whether a replica of the state machine bean that does not start is dropped. The next start gets a fresh copy.
  */
 @ConfigurationProperties(HostProperties.PREFIX)
 record HostProperties(
@@ -25,11 +26,12 @@ record HostProperties(
         @Nullable Map<String, Integer> shards,
         @Nullable String zone,
         @Nullable String leaderZone,
-        @Nullable List<String> createdTypes) {
+        @Nullable List<String> createdTypes,
+        @DefaultValue("false") boolean repair) {
     static final String PREFIX = RaftProperties.PREFIX + ".host";
 
     static boolean isSetting(ConfigurationPropertyName property) {
-        return Stream.of(".enabled", ".zone", ".leader-zone", ".created-types")
+        return Stream.of(".enabled", ".zone", ".leader-zone", ".created-types", ".repair")
                         .map(name -> ConfigurationPropertyName.of(PREFIX + name))
                         .anyMatch(property::equals)
                 || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property)

@@ -6,7 +6,9 @@ import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +24,8 @@ final class MachineGroup {
     private static final int POLLS_PER_LOG_LINE = 500;
 
     private final AtomicBoolean machineUsed = new AtomicBoolean();
+    private final CompletableFuture<Raft<?, ?, ?>> replica = new CompletableFuture<>();
+    private final CompletableFuture<StopReason> replaced = new CompletableFuture<>();
     private final GroupType<Object, Object, StateMachine<Object, Object>> type;
 
     /** @throws IllegalArgumentException if a property or a bean breaks a rule */
@@ -36,10 +40,21 @@ final class MachineGroup {
     /** A second start would apply the log to a machine that has applied it already. */
     private StateMachine<Object, Object> once(StateMachine<Object, Object> machine) {
         if (machineUsed.getAndSet(true)) {
-            throw new IllegalStateException("the state machine bean has run before, and a replica needs a new machine;"
-                    + " restart the application, or declare a GroupType bean instead");
+            String text = "the state machine bean has run before, and a replica needs a new machine;"
+                    + " restart the application, or declare a GroupType bean instead";
+            var unused = replica.thenCompose(Raft::stopped).thenAccept(reason -> {
+                if (reason.kind() == StopReason.Kind.REMOVED) {
+                    replaced.complete(new StopReason(StopReason.Kind.FAILED, text, null));
+                }
+            });
+            throw new IllegalStateException(text);
         }
         return machine;
+    }
+
+    /** Completes when a sound replica has given way to another, as in a restore. Only a restart lets that one run. */
+    CompletableFuture<StopReason> replaced() {
+        return replaced;
     }
 
     GroupType<?, ?, ?> type(List<RaftListener> listeners) {
@@ -56,22 +71,43 @@ final class MachineGroup {
      *
      * <p>Spring's shutdown hook interrupts a start only if its thread waits without a timeout. So another thread polls.
      *
+     * @param repairs whether a replica that does not start is dropped, so that the next start gets a fresh copy
      * @throws IllegalStateException if the replica or the host has stopped
      */
-    Raft<?, ?, ?> awaitReplica(RaftHost host) throws InterruptedException {
-        CompletableFuture<Raft<?, ?, ?>> replica = new CompletableFuture<>();
-        poll(host, replica, 1);
+    Raft<?, ?, ?> awaitReplica(RaftHost host, boolean repairs) throws InterruptedException {
+        poll(host, 1);
         try {
             return replica.get();
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof IllegalStateException stopped ? stopped : new IllegalStateException(e);
+            if (!(e.getCause() instanceof IllegalStateException stopped)) {
+                throw new IllegalStateException(e);
+            } else if (host.stopped().isDone()) {
+                throw stopped;
+            }
+            throw new IllegalStateException(stopped.getMessage() + ". "
+                    + (repairs
+                            ? repair(host)
+                            : "This application ends before `cluster repair` can reach it. To drop a damaged replica, start it once with "
+                                    + HostProperties.PREFIX + ".repair=true"));
         } finally {
             // Ends the polling.
             replica.cancel(false);
         }
     }
 
-    private void poll(RaftHost host, CompletableFuture<Raft<?, ?, ?>> replica, long polls) {
+    /** Returns the outcome. */
+    private static String repair(RaftHost host) throws InterruptedException {
+        try {
+            host.repair(NAME).get();
+            return "The replica has been dropped. Start the application again, without " + HostProperties.PREFIX
+                    + ".repair";
+        } catch (ExecutionException e) {
+            return "Its repair has failed: "
+                    + Objects.requireNonNullElse(e.getCause(), e).getMessage();
+        }
+    }
+
+    private void poll(RaftHost host, long polls) {
         try {
             host.replica(NAME, type).or(() -> host.pendingReplica(NAME, type)).ifPresent(replica::complete);
             if (replica.isDone()) {
@@ -83,7 +119,7 @@ final class MachineGroup {
                         .warn("the application waits for the replica of its state machine: {}", reason);
             }
             CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS)
-                    .execute(() -> poll(host, replica, polls + 1));
+                    .execute(() -> poll(host, polls + 1));
         } catch (RuntimeException | Error e) {
             replica.completeExceptionally(e);
         }

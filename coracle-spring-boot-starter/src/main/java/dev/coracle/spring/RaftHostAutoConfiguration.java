@@ -135,9 +135,9 @@ public class RaftHostAutoConfiguration {
         // The host closes the replica, after it has handed over all leaderships at once.
         @Bean(destroyMethod = "")
         @Lazy(false)
-        Raft<?, ?, ?> raft(RaftHost host, MachineGroup group) throws InterruptedException {
+        Raft<?, ?, ?> raft(RaftHost host, MachineGroup group, HostProperties properties) throws InterruptedException {
             try {
-                return group.awaitReplica(host);
+                return group.awaitReplica(host, properties.repair());
             } catch (IllegalStateException e) {
                 throw new MemberNotStartedException(SUBJECT, e);
             }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
+import dev.coracle.GroupRestore;
 import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
+import dev.coracle.HostClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
@@ -13,6 +15,10 @@ import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.store.Store;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
@@ -30,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
@@ -138,6 +145,81 @@ class RaftHostAutoConfigurationTest {
                         .filter(frame -> frame.getClassName().startsWith("dev.coracle"))
                         .limit(1)
                         .anyMatch(frame -> frame.getMethodName().equals("awaitReplica"));
+    }
+
+    @Test
+    @Tag("slow")
+    void aReplicaThatDoesNotStartIsDroppedOnRequest(@TempDir Path folder) {
+        durable(folder.resolve("1")).run(first -> {
+            String join = "coracle.join=" + first.getBean(RaftHost.class).raftAddress();
+            durable(folder.resolve("2"))
+                    .withPropertyValues(join)
+                    .run(second -> damageAndRepair(folder.resolve("3"), join));
+        });
+    }
+
+    private void damageAndRepair(Path folder, String join) {
+        ApplicationContextRunner third = durable(folder).withPropertyValues(join);
+        third.run(context -> {
+            context.getBean(RaftAutoConfigurationTest.Caller.class).add(5);
+            context.getBean(Raft.class).snapshot().join();
+        });
+        ApplicationContextRunner damaged = third.withBean(BeanPostProcessor.class, () -> new BeanPostProcessor() {
+            @Override
+            public Object postProcessAfterInitialization(Object bean, String name) {
+                return bean instanceof Sum
+                        ? new Sum() {
+                            @Override
+                            public void restore(InputStream in) throws IOException {
+                                throw new IOException("the snapshot is damaged");
+                            }
+                        }
+                        : bean;
+            }
+        });
+
+        damaged.run(context ->
+                assertThat(description(context.getStartupFailure())).contains("once with coracle.host.repair=true"));
+        damaged.withPropertyValues("coracle.host.repair=true")
+                .run(context ->
+                        assertThat(description(context.getStartupFailure())).contains("has been dropped"));
+        third.run(context -> assertThat(
+                        context.getBean(RaftAutoConfigurationTest.Caller.class).add(1))
+                .isEqualTo(6));
+    }
+
+    @Test
+    @Tag("slow")
+    void aRestoreOfTheMachineAsksForARestart(@TempDir Path folder) {
+        CompletableFuture<Object> broken = new CompletableFuture<>();
+        ApplicationContextRunner application =
+                durable(folder).withConfiguration(AutoConfigurations.of(HostActuatorAutoConfiguration.class));
+        application.run(context -> {
+            context.addApplicationListener(event -> {
+                if (event instanceof AvailabilityChangeEvent<?> change && change.getState() == LivenessState.BROKEN) {
+                    broken.complete(change);
+                }
+            });
+            RaftHost started = context.getBean(RaftHost.class);
+            context.getBean(RaftAutoConfigurationTest.Caller.class).add(5);
+            ByteArrayOutputStream backup = new ByteArrayOutputStream();
+            started.backup(backup);
+            context.getBean(RaftAutoConfigurationTest.Caller.class).add(100);
+
+            try (HostClient client = HostClient.builder()
+                    .addresses(started.raftAddress())
+                    .requestTimeout(Duration.ofSeconds(30))
+                    .open()) {
+                assertThatThrownBy(() ->
+                                client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup.toByteArray()))
+                                        .replacing()))
+                        .hasMessageContainingAll("has taken effect", "restart the application");
+            }
+            assertThat(broken).succeedsWithin(30, TimeUnit.SECONDS);
+        });
+        application.run(context -> assertThat(
+                        context.getBean(RaftAutoConfigurationTest.Caller.class).add(1))
+                .isEqualTo(6));
     }
 
     @Test

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /** The sum of all commands. An overflow stops the member. */
-final class Sum implements StateMachine<Long, Long> {
+class Sum implements StateMachine<Long, Long> {
     private long value;
 
     long value() {

@@ -14,8 +14,7 @@ public final class GroupStorageException extends StorageException {
     GroupStorageException(long group, String problem, Throwable cause) {
         super(
                 "the replica with key " + group + " cannot use its log: " + problem + ". Repair the"
-                        + " disk or restore the file and start the group again, demote and promote this host to"
-                        + " rebuild its replicas, or replace this host under a new id",
+                        + " disk or restore the file and start the group again, or replace the replica",
                 cause);
         this.group = group;
         temporary = false;
