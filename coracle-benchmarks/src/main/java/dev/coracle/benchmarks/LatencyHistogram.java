@@ -1,5 +1,7 @@
 package dev.coracle.benchmarks;
 
+import java.util.Arrays;
+
 /**
  * Counts durations in a fixed number of buckets, each less than a hundredth of its values wide. Longer durations than
  * an hour count as an hour.
@@ -16,6 +18,12 @@ public final class LatencyHistogram {
     void record(long nanos) {
         counts[bucket(Math.max(0, Math.min(nanos, MOST_NANOS)))]++;
         count++;
+    }
+
+    /** Counts the durations of another histogram too. */
+    public void add(LatencyHistogram other) {
+        Arrays.setAll(counts, bucket -> counts[bucket] + other.counts[bucket]);
+        count += other.count;
     }
 
     /** How many durations were counted. */

@@ -3,6 +3,7 @@ package dev.coracle.race;
 import dev.coracle.benchmarks.ClosedLoop;
 import dev.coracle.benchmarks.DiskProbe;
 import dev.coracle.benchmarks.IndependentCallers;
+import dev.coracle.benchmarks.LatencyHistogram;
 import dev.coracle.benchmarks.OpenLoop;
 import dev.coracle.benchmarks.Waiter;
 import java.io.IOException;
@@ -22,6 +23,9 @@ public final class Meter {
 
     private final Supplier<CompletableFuture<?>> request;
     private @Nullable Throwable firstFailure;
+
+    /** Those of all loads that arrived at random. */
+    private final LatencyHistogram latencies = new LatencyHistogram();
 
     /** @param request makes one request */
     public Meter(Supplier<CompletableFuture<?>> request) {
@@ -63,6 +67,11 @@ public final class Meter {
         return Sample.of(result.perSecond(), result.latencies(), processor, failed, 0);
     }
 
+    /** The 99th percentile of all requests that have arrived at random. */
+    public double p99Millis() {
+        return latencies.quantile(0.99) / 1e6;
+    }
+
     /** A client may have to connect, and to find the leader. */
     private void awaitFirstAnswer() throws InterruptedException {
         long begin = System.nanoTime();
@@ -101,6 +110,7 @@ public final class Meter {
         long processor = processorNanos();
         OpenLoop.Result result = loop.run(nanos);
         processor = processorNanos() - processor;
+        latencies.add(result.latencies());
         return Sample.of(result.perSecond(), result.latencies(), processor, result.failed(), result.unsent());
     }
 

@@ -71,8 +71,9 @@ final class GrowthRace {
             long beginNanos = System.nanoTime();
             client.resumeMoves().join();
             List<Sample> growth = new ArrayList<>();
+            Meter growing = new Meter(BlockingCounter.commandsTo(sessions));
             do {
-                growth.add(meter.measure(STEADY, STEP_MILLIS));
+                growth.add(growing.measure(STEADY, STEP_MILLIS));
                 if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
                     throw new TrialException(
                             "the moves did not end: " + client.placement().join());
@@ -80,7 +81,7 @@ final class GrowthRace {
             } while (!client.placement().join().isSettled());
             double seconds = (System.nanoTime() - beginNanos) / 1e9;
             long moved = sum(Figure.STARTED_REPLICAS) - started;
-            return table(before, measure(meter), emptyBytes, growth, seconds, moved);
+            return table(before, measure(meter), emptyBytes, growth, growing.p99Millis(), seconds, moved);
         } finally {
             trials.discard(processes.stream().map(TrialProcess::process).toList(), site);
         }
@@ -130,7 +131,13 @@ final class GrowthRace {
     }
 
     private static MarkdownTable table(
-            Needs before, Needs after, double emptyBytes, List<Sample> growth, double seconds, long moved) {
+            Needs before,
+            Needs after,
+            double emptyBytes,
+            List<Sample> growth,
+            double growthP99Millis,
+            double seconds,
+            long moved) {
         MarkdownTable table = new MarkdownTable(
                 List.of(format("%d shards with three replicas, %s", PlacedHost.SHARD_COUNT, STEADY.text())),
                 List.of("three hosts", "six hosts", "ratio"));
@@ -143,9 +150,10 @@ final class GrowthRace {
         addRow(table, "KiB a second into its log", before.bytesPerSecond / 1_024, after.bytesPerSecond / 1_024);
         addRow(table, "% of a core", 100 * before.processorShare, 100 * after.processorShare);
         addRow(table, "p99 in ms", before.p99Millis, after.p99Millis);
+        addRow(table, format("p99 during the growth, which took %.0f s", seconds), before.p99Millis, growthP99Millis);
         addRow(
                 table,
-                format("p99 in the worst 2 s of the growth, which took %.0f s", seconds),
+                "p99 in its worst 2 s",
                 before.p99Millis,
                 growth.stream().mapToDouble(Sample::p99Millis).max().orElseThrow());
         int least = PlacedHost.SHARD_COUNT * Node.COUNT / 2;
