@@ -302,7 +302,7 @@ final class SharedLogStoreTest {
             assertThatThrownBy(() -> Recovered.read(current, GROUP, current.recoverGroup(GROUP)))
                     .isInstanceOf(GroupStorageException.class)
                     .hasMessageContaining(path.toString())
-                    .hasMessageContaining("replace this host");
+                    .hasMessageContaining("replace the replica");
             assertThatThrownBy(() -> current.recover(GROUP)).hasCauseInstanceOf(GroupStorageException.class);
             assertThatThrownBy(() -> current.append(GROUP, state(2, 0, 10), List.of()))
                     .isInstanceOf(GroupStorageException.class);
