@@ -89,7 +89,7 @@ public final class Planner {
     }
 
     /**
-     * Chooses the hosts of new groups. They get fewer replicas if there are fewer {@link #takers}.
+     * Chooses the hosts of new groups. If there are too few {@link #takers}, silent hosts make up a minority, or the groups get fewer replicas.
      *
      * @throws IllegalArgumentException if there is none, or they become full meanwhile
      */
@@ -102,10 +102,9 @@ public final class Planner {
     }
 
     /**
-     * Chooses the hosts of a group that is created or restored at run time. Only hosts that are silent may be missing, and only a
-     * minority. The group grows when they return.
+     * Chooses the hosts of a group that is created or restored at run time. Only hosts that are silent may be missing, and only a minority.
      *
-     * @param replicas 0 for one on every voter; the result then has only the hosts that run it at once
+     * @param replicas 0 for one on every voter; only the leader of the result counts then
      * @throws IllegalArgumentException if too few hosts can take it
      */
     public Arrangement placeNow(String group, String type, int replicas) {
@@ -138,6 +137,13 @@ public final class Planner {
                 throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
+            // A silent host votes from its return on. Without it, two replicas would not survive the loss of one disk
+            // until they have grown.
+            state.hosts().stream()
+                    .filter(host -> !survey.answers(host) && !loads.isFull(host))
+                    .sorted(loads.emptiestFirst(type))
+                    .limit(Math.min(replicas, 2 * hosts.size() - 1) - hosts.size())
+                    .forEach(hosts::add);
             loads.add(type, hosts, leader, 1);
             int minVoters = Math.min(replicas, state.hosts().size());
             arrangements.put(name, new Arrangement(hosts, new Assignment(replicas, minVoters, leader, 0)));

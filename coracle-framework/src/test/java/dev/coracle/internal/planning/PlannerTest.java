@@ -324,4 +324,17 @@ class PlannerTest {
             }
         });
     }
+
+    @Test
+    void aSilentHostIsAFirstMemberOnlyIfNoOtherCanBe() {
+        addHosts("", "", "", "");
+        silent.add(1L);
+        declare("a", 0, 3);
+        silent.add(2L);
+        declare("b", 0, 3);
+
+        assertThat(catalogue.state().require("a").firstMembers()).containsExactly(2L, 3L, 4L);
+        assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 3L, 4L);
+        assertThat(catalogue.state().require("b").leaderHost()).isIn(3L, 4L);
+    }
 }
