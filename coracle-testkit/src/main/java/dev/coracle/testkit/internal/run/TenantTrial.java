@@ -342,9 +342,10 @@ final class TenantTrial {
         over = true;
         await(() -> cluster.calls().pending().stream()
                 .noneMatch(name -> name.matches(".*\\.(restore/1|create/2|delete/1|recover/1)")));
-        Set<String> kept = new TreeSet<>();
+
         for (String name : REUSED) {
-            read(name).ifPresent(answer -> kept.addAll(answer.marks()));
+            // The deletion may return messages that the group has applied, so this comes first.
+            read(name).ifPresent(this::requireNoneReturned);
             delete(name);
         }
         Stream.of(COPY, FRAGILE).forEach(this::read);
@@ -357,12 +358,19 @@ final class TenantTrial {
                             + sent.stream().filter(isSettled.negate()).toList() + ": " + cluster,
                     null);
         }
-        kept.removeIf(mark -> !ledger.wasApplied(TenantLedger.returnOf(mark)));
+
+        Stream.of(HUB, COPY, FRAGILE).forEach(this::delete);
+    }
+
+    private void requireNoneReturned(Tenant.Answer answer) {
+        List<String> returned = answer.marks().stream()
+                .filter(mark -> ledger.wasApplied(TenantLedger.returnOf(mark)))
+                .sorted()
+                .toList();
         RunSteps.require(
                 Invariant.SUCCESSORS_ARE_APART,
-                kept.isEmpty(),
-                kept + " were returned, and a group that was not deleted had them");
-        Stream.of(HUB, COPY, FRAGILE).forEach(this::delete);
+                returned.isEmpty(),
+                returned + " were returned, and a group that was not deleted has them");
     }
 
     /** Whether a directory may be that of a restore that has failed, which its host keeps for longer than a run lasts. */
