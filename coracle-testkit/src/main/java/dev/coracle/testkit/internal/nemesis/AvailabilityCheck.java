@@ -4,6 +4,7 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.RaftGroup;
 import dev.coracle.testkit.internal.fault.FaultTimer;
@@ -22,6 +23,13 @@ import java.util.function.LongConsumer;
 public final class AvailabilityCheck {
     /** The number of election timeouts within which a healthy majority must complete a write. */
     public static final int ELECTION_TIMEOUTS = 20;
+
+    /**
+     * What a group on some of the hosts may take in addition after addresses have changed. If the root group has a leader without one of
+     * its hosts, the others look for that host only after a probe of its old address has timed out, which takes two seconds.
+     */
+    private static final int ELECTION_TIMEOUTS_OF_PROBE =
+            (int) (Duration.ofSeconds(2).toNanos() / Timing.ELECTION_NANOS);
 
     /**
      * The number of election timeouts after which an availability check gives up, without reporting a violation. Each
@@ -147,11 +155,13 @@ public final class AvailabilityCheck {
                 gaveUp.run();
                 return;
             }
-            if (waited++ == ELECTION_TIMEOUTS) {
+            boolean mayProbe = processes.hasMoved() && cluster instanceof HostedGroup<?, ?> group && group.isAssigned();
+            int limit = ELECTION_TIMEOUTS + (mayProbe ? ELECTION_TIMEOUTS_OF_PROBE : 0);
+            if (waited++ == limit) {
                 processes.violated(
                         Invariant.MAJORITY_SERVES,
-                        "the hosts " + healthy + " are healthy and connected, and no write has succeeded for "
-                                + ELECTION_TIMEOUTS + " election timeouts: " + cluster);
+                        "the hosts " + healthy + " are healthy and connected, and no write has succeeded for " + limit
+                                + " election timeouts: " + cluster);
             }
             healthy.forEach(host -> writer.write(host, this::onWritten));
             processes.after(ELECTION_TIMEOUT, this::step);

@@ -85,6 +85,11 @@ public final class Processes implements AutoCloseable {
         host(host).move("10.1." + moves / 250 + "." + (moves % 250 + 1) + ":7000");
     }
 
+    /** Tells whether any host has ever got a new address. */
+    public boolean hasMoved() {
+        return moves > 0;
+    }
+
     /** Returns the current network address of a host. */
     public String address(int host) {
         return host(host).address();
