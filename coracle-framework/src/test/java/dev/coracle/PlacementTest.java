@@ -239,6 +239,38 @@ class PlacementTest {
     }
 
     @Test
+    @Tag("slow")
+    void aGroupThatBeginsDuringAnUpgradeSurvivesTheLossOfOneDisk() throws Exception {
+        GroupType<Long, Long, Hosts.Sum> late = GroupType.<Long, Long, Hosts.Sum>of(
+                        "late", group -> new Hosts.Sum(), Codec.int64(), Codec.int64())
+                .replicas(3);
+        hosts.startThree(PlacementTest::declare);
+        for (int number = 1; number <= 2; number++) {
+            hosts.get(number).close();
+            hosts.start(number, declare(hosts.first(number)).group("late", late));
+        }
+        hosts.get(1).awaitLeaders(PATIENCE).join();
+        assertThat(hosts.get(1).client("late", late).propose(5L).join()).isEqualTo(5);
+        until("the upgrade may go on", () -> client.canStop(3).join().allowsRestart());
+
+        hosts.get(1).close();
+        hosts.get(3).close();
+        RaftHost third = hosts.start(3, declare(hosts.first(3)).group("late", late));
+        assertThat(third.client("late", late).query(0L).join()).isEqualTo(5);
+
+        RaftHost fourth = hosts.start(
+                4,
+                declare(hosts.alone(4))
+                        .group("late", late)
+                        .join(hosts.address(2))
+                        .replaces(1));
+        until(
+                "host 1 is replaced",
+                () -> fourth.members().size() == 3 && fourth.placement().join().isSettled());
+        assertThat(fourth.client("late", late).query(0L).join()).isEqualTo(5);
+    }
+
+    @Test
     void aClusterThatOnlyHasZonesKeepsItsLevel() throws Exception {
         RaftHost host = hosts.start(1, hosts.alone(1).zone("a").group("sum", SUM));
         host.awaitLeaders(PATIENCE).join();

@@ -15,8 +15,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Chooses the hosts of declared groups that have a number of replicas. A majority of the hosts must have their type and room. If those
- * are fewer than the replicas, the groups begin with fewer and grow later.
+ * Chooses the hosts of declared groups that have a number of replicas. A majority of the hosts must have their type and room.
  *
  * @param replicas by the name of the type
  */

@@ -89,7 +89,8 @@ public final class Planner {
     }
 
     /**
-     * Chooses the hosts of new groups. If there are too few {@link #takers}, silent hosts make up a minority, or the groups get fewer replicas.
+     * Chooses the hosts of new groups. If there are too few {@link #takers}, hosts that are silent or lack the type make up a minority,
+     * or the groups get fewer replicas.
      *
      * @throws IllegalArgumentException if there is none, or they become full meanwhile
      */
@@ -137,11 +138,12 @@ public final class Planner {
                 throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
-            // A silent host votes from its return on. Without it, two replicas would not survive the loss of one disk
-            // until they have grown.
+            // Such a host votes as soon as it is back with the type. Without it, two replicas would not survive the
+            // loss of
+            // one disk until they have grown.
             state.hosts().stream()
-                    .filter(host -> !survey.answers(host) && !loads.isFull(host))
-                    .sorted(loads.emptiestFirst(type))
+                    .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
+                    .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
                     .limit(Math.min(replicas, 2 * hosts.size() - 1) - hosts.size())
                     .forEach(hosts::add);
             loads.add(type, hosts, leader, 1);
@@ -256,11 +258,11 @@ public final class Planner {
                                         ? refusals(type, hosts)
                                         : "it has no leader, which a move needs. If its majority is lost, see `cluster recover-group`"));
             }
-            add(
-                    row,
-                    filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas),
-                    replicas,
-                    target.orElse(0L));
+            // A voter that lacks the type keeps its place while nothing else changes, as it does during an upgrade.
+            List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
+                    ? row.hosts(false)
+                    : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas);
+            add(row, next, replicas, target.orElse(0L));
         } else if (hosts.size() > replicas) {
             add(row, withoutSurplus(row, hosts, replicas), replicas, 0);
         } else if (!add(row, hosts, replicas, 0) && hasLeader && row.hosts(true).isEmpty() && allRun(hosts, row)) {

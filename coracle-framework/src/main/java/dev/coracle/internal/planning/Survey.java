@@ -35,6 +35,12 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return profile != null && !profile.types().containsKey(type);
     }
 
+    /** Whether a host is silent, or has room and only lacks a type. */
+    boolean mayTakeLater(long host, String type) {
+        HostProfile profile = profiles.get(host);
+        return profile == null || (lacks(host, type) && profile.shortage().isEmpty());
+    }
+
     /** The host that says that it leads a group; 0 if none does. */
     public long leaderOf(GroupRow row) {
         for (var replica : row.replicas()) {

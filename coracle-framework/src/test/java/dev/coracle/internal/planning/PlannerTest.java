@@ -39,6 +39,7 @@ class PlannerTest {
     private final Set<Long> learners = new HashSet<>();
     private final Set<Long> silent = new HashSet<>();
     private final Set<Long> full = new HashSet<>();
+    private final Set<Long> withoutTypes = new HashSet<>();
     private String leaderZone = "";
 
     private void addHosts(String... hostZones) {
@@ -70,7 +71,7 @@ class PlannerTest {
                         id,
                         zone,
                         leaderZone,
-                        wishes,
+                        withoutTypes.contains(id) ? Map.of() : wishes,
                         full.contains(id) ? "it is full" : "",
                         all,
                         Set.of(),
@@ -336,5 +337,24 @@ class PlannerTest {
         assertThat(catalogue.state().require("a").firstMembers()).containsExactly(2L, 3L, 4L);
         assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 3L, 4L);
         assertThat(catalogue.state().require("b").leaderHost()).isIn(3L, 4L);
+    }
+
+    @Test
+    void aHostWithoutTheTypeKeepsItsPlaceUntilAnotherCanTakeIt() {
+        addHosts("", "", "");
+        withoutTypes.add(3L);
+        declare("a", 0, 3);
+        full.add(3L);
+        declare("b", 0, 3);
+        assertThat(catalogue.state().require("a").firstMembers()).containsExactly(1L, 2L, 3L);
+        assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 2L);
+
+        Plan plan = planner().plan(Set.of());
+        assertThat(plan.due()).isEmpty();
+        assertThat(plan.obstacles()).hasSize(2).allMatch(text -> text.contains("node 3 has no type"));
+
+        addHosts("");
+        settle();
+        assertThat(shares()).containsExactly(2, 2, 0, 2);
     }
 }
