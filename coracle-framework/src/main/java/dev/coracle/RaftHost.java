@@ -351,7 +351,8 @@ public final class RaftHost implements AutoCloseable {
         } else if (host.replicas().hasEffects() && head.groups().size() > 1) {
             host.backupAtOneMoment(catalogue, head, out);
         } else {
-            head.write(this::backupGroup, out);
+            head.write(
+                    (name, target) -> backupGroup(name, catalogue.require(name).id(), target), out);
         }
     }
 
@@ -368,8 +369,8 @@ public final class RaftHost implements AutoCloseable {
         return Raft.await(root.read(machine -> ((Catalogue) machine).state()));
     }
 
-    private void backupGroup(String name, OutputStream out) throws IOException, StorageException {
-        ReplicaSlot slot = host.replicas().slot(name);
+    private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
+        ReplicaSlot slot = host.replicas().slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.running();
         if (engine == null) {
             throw new RaftException(

@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -279,6 +280,55 @@ class CreateAndDeleteTest {
         sender.propose("send t - five").join();
         host.delete("t").join();
         until("the last return", () -> sender.query("returned by t").join() > returned);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBackupDoesNotTakeASuccessorForTheGroupThatItBeganWith(boolean remote) throws Exception {
+        GroupType<Long, Long, Hosts.Sum> other =
+                GroupType.of("other", group -> new Hosts.Sum(), Codec.int64(), Codec.int64());
+        RaftHost host = startAlone(builder -> builder.type(SUM).type(other));
+        host.create("t", SUM).join();
+        OutputStream out = new ByteArrayOutputStream() {
+            @Override
+            public void write(byte[] bytes, int offset, int length) {
+                if (size() == 0) {
+                    host.delete("t").join();
+                    host.create("t", other).join();
+                }
+                super.write(bytes, offset, length);
+            }
+        };
+
+        assertThatThrownBy(remote ? () -> client.backup(out) : () -> host.backup(out))
+                .hasMessageContaining(remote ? "it was deleted meanwhile" : "the replica of \"t\" does not run here");
+    }
+
+    @Test
+    void aBackupAtOneMomentDoesNotTakeASuccessorEither() throws Exception {
+        GroupType<Long, Long, Hosts.Sum> meddling = GroupType.of(
+                "meddling",
+                group -> new Hosts.Sum() {
+                    @Override
+                    public PinnedState snapshot() {
+                        return total == 0
+                                ? super.snapshot()
+                                : out -> {
+                                    client.delete("t").join();
+                                    client.create("t", SUM).join();
+                                };
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        // The shards keep "t" out of the first snapshots, which are taken together.
+        RaftHost host = startAlone(builder ->
+                builder.group("a", meddling).shards("s", Scripted.TYPE, 8).type(SUM));
+        host.create("t", Scripted.TYPE).join();
+        host.client("a", meddling).propose(1L).join();
+
+        assertThatThrownBy(() -> host.backup(OutputStream.nullOutputStream()))
+                .hasMessageContaining("no host that was asked runs the group \"t\"");
     }
 
     private String problems(String group) {

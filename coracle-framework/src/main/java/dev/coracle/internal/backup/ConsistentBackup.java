@@ -117,7 +117,13 @@ public final class ConsistentBackup {
             used.add(host);
             renewAllBut(host);
             Map<String, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
-            missing.forEach(group -> replies.put(group, send(host, CutRequest.Step.OPEN, group, 0)));
+            missing.forEach(group -> replies.put(
+                    group,
+                    send(
+                            host,
+                            CutRequest.Step.OPEN,
+                            group,
+                            catalogue.require(group).id())));
             for (Map.Entry<String, CompletableFuture<byte[]>> reply : replies.entrySet()) {
                 ByteReader in = await(reply.getKey(), reply.getValue());
                 try {

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  *
  * @param backup chosen by the client; the same in all steps
  * @param group empty for the steps that concern all groups
- * @param mark for {@link Step#MARK}; otherwise 0
+ * @param mark for {@link Step#MARK}. For {@link Step#OPEN} it is the id of the group, or 0 for whichever has the name; otherwise 0
  */
 public record CutRequest(Step step, long backup, String group, long mark) {
     /** Their names travel. */

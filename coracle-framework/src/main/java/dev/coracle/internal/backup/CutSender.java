@@ -23,8 +23,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +70,7 @@ public final class CutSender implements AutoCloseable {
         volatile boolean ended;
     }
 
-    private final Function<String, @Nullable CutSource> sources;
+    private final BiFunction<String, Long, @Nullable CutSource> sources;
     private final Timing timing;
     private final World.Worker worker;
     private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
@@ -82,10 +82,10 @@ public final class CutSender implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param sources gives null for a group whose replica does not run
+     * @param sources takes the name and the id of a group, and gives null if its replica does not run
      * @param worker may wait for the disk
      */
-    public CutSender(Function<String, @Nullable CutSource> sources, Timing timing, World.Worker worker) {
+    public CutSender(BiFunction<String, Long, @Nullable CutSource> sources, Timing timing, World.Worker worker) {
         this.sources = sources;
         this.timing = timing;
         this.worker = worker;
@@ -125,7 +125,7 @@ public final class CutSender implements AutoCloseable {
             cut.usedNanos = timing.nanoTime();
         }
         switch (request.step()) {
-            case OPEN -> open(cut == null ? begin(request.backup()) : cut, request.group(), reply);
+            case OPEN -> open(cut == null ? begin(request.backup()) : cut, request.group(), request.mark(), reply);
             case MARK -> mark(partOf(cut, request), request.mark(), reply);
             case DATA -> reply.done(partOf(cut, request).data.readNBytes(BackupSender.PIECE_BYTES));
             case ENTRIES -> {
@@ -175,8 +175,8 @@ public final class CutSender implements AutoCloseable {
                 IDLE_NANOS / 4);
     }
 
-    private void open(Cut cut, String group, Reply<byte[]> reply) {
-        CutSource source = sources.apply(group);
+    private void open(Cut cut, String group, long groupId, Reply<byte[]> reply) {
+        CutSource source = sources.apply(group, groupId);
         if (source == null) {
             reply.done(new byte[0]);
             return;

@@ -12,6 +12,7 @@ import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -158,6 +159,7 @@ public final class HostBackups {
             }
             try {
                 if (BackupReceiver.receiveGroup(calls, host, group, row.traits().kind(), out)) {
+                    requireNoSuccessor(host, row);
                     hosts.remove(address);
                     hosts.add(0, address);
                     return;
@@ -171,5 +173,17 @@ public final class HostBackups {
         }
         throw new IOException("no host can back up the group \"" + group + "\": " + String.join("; ", reasons) + ". "
                 + HostBackup.LEAVE_OUT);
+    }
+
+    /** A host sends the group that has the name now, whose type may not be the one that the backup records. */
+    private void requireNoSuccessor(MembersReply host, GroupRow row) throws IOException {
+        byte[] request = GroupLocations.request(List.of(row.name()));
+        GroupLocations reply = FetchedData.await(calls.run(
+                calls.timeout(),
+                () -> calls.callHost(host.clusterId(), host.address(), CallKind.LOCATE, request)
+                        .thenApply(Calls.decoding(host.address(), GroupLocations::decode))));
+        if (reply.found().stream().noneMatch(found -> found.row().id() == row.id())) {
+            throw new IOException("it was deleted meanwhile");
+        }
     }
 }

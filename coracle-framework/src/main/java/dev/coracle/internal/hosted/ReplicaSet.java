@@ -183,6 +183,13 @@ public final class ReplicaSet {
         return slots.get(name);
     }
 
+    /** Null unless the name still belongs to the group with that id. */
+    public @Nullable ReplicaSlot slot(String name, long id) {
+        ReplicaSlot slot = slots.get(name);
+        GroupRow row = slot == null ? null : slot.row();
+        return row != null && row.id() == id ? slot : null;
+    }
+
     /** All slots, in the order of their names. */
     public List<ReplicaSlot> slots() {
         return List.copyOf(slots.values());
@@ -209,8 +216,8 @@ public final class ReplicaSet {
     }
 
     /** Null unless the group's replica {@linkplain ReplicaSlot#serving serves}. */
-    public @Nullable CutSource cutSource(String name) {
-        ReplicaSlot slot = slots.get(name);
+    public @Nullable CutSource cutSource(String name, long id) {
+        ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
         return engine == null ? null : engine.cutSource();
     }
