@@ -5,7 +5,6 @@ import dev.coracle.HostClient;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
-import dev.coracle.StoreRevisions;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.shared.HostContents;
@@ -277,26 +276,6 @@ public final class ClusterCommand implements Runnable {
         }
     }
 
-    /** The options that {@code restore} and {@code recover} share. */
-    static final class Continuation {
-        @Option(
-                names = "--publish",
-                description =
-                        "Lets the new cluster publish its events at once. Otherwise they wait for `cluster effects --release`.")
-        private boolean publish;
-
-        @Option(
-                names = "--small-revisions",
-                description =
-                        "Keeps a store's revisions below 10^14, for clients in Lua. Tokens fall if the store has ever run after a"
-                                + " restore or recovery without this option.")
-        private boolean small;
-
-        StoreRevisions revisions() {
-            return small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
-        }
-    }
-
     @Command(
             name = "restore",
             description = {
@@ -323,10 +302,11 @@ public final class ClusterCommand implements Runnable {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 if (isOfHosts(in)) {
                     StoppedHost.Source backup = StoppedHost.Source.host(in);
-                    StoppedHost.restore(directory, options.revisions(), options.publish ? backup.publishing() : backup);
+                    StoppedHost.restore(
+                            directory, options.revisions(), options.publishes() ? backup.publishing() : backup);
                 } else {
                     StoppedMember.restore(in, directory, options.revisions());
-                    if (options.publish) {
+                    if (options.publishes()) {
                         try (StoppedMember restored = StoppedMember.open(directory)) {
                             restored.releasePublishers();
                         }
@@ -397,7 +377,7 @@ public final class ClusterCommand implements Runnable {
                     """);
             Confirmation.require("This member leaves its cluster for good and begins another one.", directory, yes);
             survivor.beginNewCluster(options.revisions());
-            if (options.publish) {
+            if (options.publishes()) {
                 survivor.releasePublishers();
             }
             out.println("done: start the member as ever, then let others join it");

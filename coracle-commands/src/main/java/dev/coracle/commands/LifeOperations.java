@@ -3,7 +3,6 @@ package dev.coracle.commands;
 import dev.coracle.GroupRecovery;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
-import dev.coracle.StoreRevisions;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -151,26 +151,16 @@ final class LifeOperations {
         @Option(names = "--replace", description = "Replaces groups that exist, and loses their present state.")
         private boolean replace;
 
-        @Option(
-                names = "--publish",
-                description =
-                        "Lets the groups publish their events at once. Otherwise they wait for `cluster effects --release`.")
-        private boolean publish;
-
-        @Option(
-                names = "--small-revisions",
-                description =
-                        "Keeps a store's revisions below 10^14, for clients in Lua. Tokens fall if the store has ever run after a"
-                                + " restore or recovery without this option.")
-        private boolean small;
+        @Mixin
+        private Continuation options = new Continuation();
 
         @Override
         int run(HostClient hosts, PrintWriter out) {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 GroupRestore restore = ClusterCommand.isOfHosts(in) ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
-                restore = small ? restore.revisions(StoreRevisions.SMALL) : restore;
-                List<String> restored = hosts.restore(publish ? restore.publishing() : restore);
+                restore = restore.revisions(options.revisions());
+                List<String> restored = hosts.restore(options.publishes() ? restore.publishing() : restore);
                 out.println("restored: "
                         + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))
                         + "; `cluster placement` shows when they have all their replicas");

@@ -1,0 +1,27 @@
+package dev.coracle.commands;
+
+import dev.coracle.StoreRevisions;
+import picocli.CommandLine.Option;
+
+/** The options that {@code restore}, {@code restore-groups} and {@code recover} share. */
+final class Continuation {
+    @Option(
+            names = "--publish",
+            description = "Lets events be published at once. Otherwise they wait for `cluster effects --release`.")
+    private boolean publish;
+
+    @Option(
+            names = "--small-revisions",
+            description =
+                    "Keeps a store's revisions below 10^14, for clients in Lua. Tokens fall if the store has ever run after a"
+                            + " restore or recovery without this option.")
+    private boolean small;
+
+    boolean publishes() {
+        return publish;
+    }
+
+    StoreRevisions revisions() {
+        return small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
+    }
+}
