@@ -257,7 +257,10 @@ final class TenantTrial {
                         cluster.call(host, "Raft.snapshot/0", replica::snapshot),
                         index -> process.start(() -> {
                             replica.close();
-                            var unused = started.restart(FRAGILE);
+                            // The group may have been deleted meanwhile.
+                            if (started.groups().containsKey(FRAGILE)) {
+                                var unused = started.restart(FRAGILE);
+                            }
                         }));
             }
         }
