@@ -3,6 +3,7 @@ package dev.coracle.commands;
 import dev.coracle.GroupRecovery;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
+import dev.coracle.StoreRevisions;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -164,6 +165,11 @@ final class LifeOperations {
                 out.println("restored: "
                         + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))
                         + "; `cluster placement` shows when they have all their replicas");
+                if (replace && options.revisions() == StoreRevisions.SMALL) {
+                    out.println(
+                            "warning: if the replaced store had revisions of 16 digits, its tokens have now fallen. Then reset the"
+                                    + " last token in each resource that checks them, and restart etcd's clients");
+                }
                 warnOfPause(hosts, out);
                 return 0;
             } catch (NoSuchFileException e) {
