@@ -252,8 +252,18 @@ class PlacementTest {
         hosts.get(1).awaitLeaders(PATIENCE).join();
         assertThat(hosts.get(1).client("late", late).propose(5L).join()).isEqualTo(5);
         until("the upgrade may go on", () -> client.canStop(3).join().allowsRestart());
+        assertThat(client.verify("late", PATIENCE).join().problems())
+                .containsExactly("node 3 cannot be compared: its replica does not run at its address");
 
         hosts.get(1).close();
+        until(
+                "the cure is named",
+                () -> hosts.get(2)
+                        .placement()
+                        .join()
+                        .obstacles()
+                        .toString()
+                        .contains("Start the hosts [3] with its type"));
         hosts.get(3).close();
         RaftHost third = hosts.start(3, declare(hosts.first(3)).group("late", late));
         assertThat(third.client("late", late).query(0L).join()).isEqualTo(5);

@@ -173,7 +173,9 @@ class RepairAndRestoreTest {
             assertThatThrownBy(() -> broken.restart("g").join()).hasMessageContaining("has stopped");
         }
 
-        assertThatThrownBy(() -> client.recover("g").join()).hasMessageContaining("on node 3, is damaged too");
+        assertThatThrownBy(() -> client.recover("g").join())
+                .hasMessageContaining("on node 3, is damaged too")
+                .hasMessageNotContaining("empty directory");
 
         flipBit(3);
         assertThat(client.recover("g").join().survivor()).isEqualTo(3);

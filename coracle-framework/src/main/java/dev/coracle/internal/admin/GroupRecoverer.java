@@ -173,12 +173,12 @@ public final class GroupRecoverer {
                     .map(ReplicaRow::host)
                     .toList();
             if (alive.size() > voters.size() / 2) {
-                throw new IllegalArgumentException(
-                        "the replicas of \"" + group + "\" on the hosts " + alive + " may still be a majority. "
-                                + (silent.isEmpty()
-                                        ? "Restart those that have stopped"
-                                        : "The hosts " + silent
-                                                + " might only be cut off: start them, or remove them as lost"));
+                throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
+                        + " may still be a majority. "
+                        + (silent.isEmpty()
+                                ? "Restart those that have stopped; `cluster groups " + group + "` says why they have"
+                                : "The hosts " + silent
+                                        + " might only be cut off: start them, or remove them as lost"));
             }
         }
 

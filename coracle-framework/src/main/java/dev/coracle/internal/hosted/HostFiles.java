@@ -128,7 +128,8 @@ public final class HostFiles {
             }
             return Optional.empty();
         } catch (StorageException | IOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            // What follows the first sentence is advice for a single member, such as to begin with an empty directory.
+            return Optional.of(String.valueOf(e.getMessage()).split("\\. ", 2)[0]);
         }
     }
 

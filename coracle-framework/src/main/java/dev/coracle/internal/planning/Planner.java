@@ -251,12 +251,9 @@ public final class Planner {
         if (hosts.size() < replicas) {
             Optional<Long> target = hasLeader ? bestAddition(hosts, type, replicas) : Optional.empty();
             if (target.isEmpty()) {
-                obstacles.add(
-                        "\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
-                                + " replicas on hosts that can keep them: "
-                                + (hasLeader
-                                        ? refusals(type, hosts)
-                                        : "it has no leader, which a move needs. If its majority is lost, see `cluster recover-group`"));
+                obstacles.add("\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
+                        + " replicas on hosts that can keep them: "
+                        + (hasLeader ? refusals(type, hosts) : whyNoLeader(row)));
             }
             // A voter that lacks the type keeps its place while nothing else changes, as it does during an upgrade.
             List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
@@ -268,6 +265,15 @@ public final class Planner {
         } else if (!add(row, hosts, replicas, 0) && hasLeader && row.hosts(true).isEmpty() && allRun(hosts, row)) {
             movable.computeIfAbsent(type, absent -> new ArrayList<>()).add(row);
         }
+    }
+
+    private String whyNoLeader(GroupRow row) {
+        List<Long> lacking = row.hosts().stream()
+                .filter(host -> survey.lacks(host, row.traits().type()))
+                .toList();
+        return "it has no leader, which a move needs. "
+                + (lacking.isEmpty() ? "" : "Start the hosts " + lacking + " with its type. ")
+                + "If its majority is lost, see `cluster recover-group`";
     }
 
     private boolean allRun(List<Long> hosts, GroupRow row) {

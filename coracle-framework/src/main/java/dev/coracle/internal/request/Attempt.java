@@ -295,8 +295,8 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         } else if (failure.kind() == Failure.Kind.SESSION_EXPIRED) {
             reply.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
         } else {
-            reply.failed(new Failure(
-                    earlier.kind(), earlier.leader(), earlier.text() + "; a later try failed: " + failure.text()));
+            String later = failure.text().equals(earlier.text()) ? "" : "; a later try failed: " + failure.text();
+            reply.failed(new Failure(earlier.kind(), earlier.leader(), earlier.text() + later));
         }
     }
 }

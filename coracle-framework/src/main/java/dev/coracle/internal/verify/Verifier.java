@@ -236,6 +236,9 @@ public final class Verifier {
         if (!Calls.is(CallException.Kind.REFUSED, error)) {
             return DigestReply.failed("it does not answer: " + text);
         }
+        if (Calls.isOtherCluster(error)) {
+            return DigestReply.failed("its replica does not run at its address");
+        }
         boolean older = Calls.isUnknownKind(CallKind.DIGEST, text) || Refusal.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
         return DigestReply.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
     }
