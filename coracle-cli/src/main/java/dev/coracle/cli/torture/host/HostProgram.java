@@ -19,7 +19,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 
@@ -44,6 +46,9 @@ public final class HostProgram {
     private final GroupType<Shard.Request, String, Shard> type;
     private final List<String> founders;
     private final ShardedMap map;
+
+    /** For each shard, the member id of the replica that has served this process's first stale read. */
+    private final Map<String, Long> staleReaders = new ConcurrentHashMap<>();
 
     private HostProgram(RaftHost host, GroupType<Shard.Request, String, Shard> type, List<String> founders) {
         this.host = host;
@@ -104,15 +109,20 @@ public final class HostProgram {
         return switch (path[1]) {
             case "store" -> {
                 long key = Long.parseLong(path[2]);
-                yield isStale && host.status(map.groupOf(key)).isPresent()
-                        ? ShardedMap.await(
-                                replica(map.groupOf(key)).read(Consistency.STALE, shard -> shard.value(path[2])))
-                        : map.send(key, path.length > 3 ? path[3] : null);
+                yield isStale ? readStale(map.groupOf(key), path[2]) : map.send(key, path.length > 3 ? path[3] : null);
             }
             case "leader" -> leader();
             case "digest" -> digest();
             default -> new Answer(200, host.status().toString());
         };
+    }
+
+    /** The checker requires that the stale reads of one process never go back. That holds only for one replica: one that moves here starts empty. */
+    private Answer readStale(String group, String key) {
+        return host.replica(group, type)
+                .filter(replica -> staleReaders.computeIfAbsent(group, absent -> replica.id()) == replica.id())
+                .map(replica -> ShardedMap.await(replica.read(Consistency.STALE, shard -> shard.value(key))))
+                .orElseGet(() -> new Answer(409, "no replica of " + group + " serves stale reads here"));
     }
 
     private Raft<Shard.Request, String, Shard> replica(String group) {
