@@ -138,9 +138,8 @@ public final class Planner {
                 throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
-            // Such a host votes as soon as it is back with the type. Without it, two replicas would not survive the
-            // loss of
-            // one disk until they have grown.
+            // A host that is silent or lacks the type votes as soon as it is back with the type. Without it,
+            // two replicas would not survive the loss of one disk until they have grown.
             state.hosts().stream()
                     .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
                     .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
