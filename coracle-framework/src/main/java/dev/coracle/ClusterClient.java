@@ -5,7 +5,7 @@ import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.BackupReceiver;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.OperatorCalls;
-import dev.coracle.internal.delivery.ControlClient;
+import dev.coracle.internal.effects.leader.ControlClient;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.PendingRequests;

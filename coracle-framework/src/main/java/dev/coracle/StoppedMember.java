@@ -15,7 +15,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.StoredMembers;
-import dev.coracle.internal.effect.EffectEntry;
+import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberContext;

@@ -35,7 +35,7 @@ class ArchitectureTest {
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
     private static final Pattern HOST_PARTS = Pattern.compile(ROOT + "\\.(World|Network|internal\\.("
-            + "(host|directory|identity|tls|raftify)\\..*|local\\.Endpoint|backup\\.BackupSender))");
+            + "(process|hosts|directory|identity|tls|raftify)\\..*|local\\.Endpoint|backup\\.BackupSender))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -185,12 +185,12 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsAndTheHostKnowAnEngine() {
-        assertThat(usersOf(".internal.host.HostEngine")).containsOnly("RaftBuilder", "RootContext", "RunningHost");
+        assertThat(usersOf(".internal.process.HostEngine")).containsOnly("RaftBuilder", "RootContext", "RunningHost");
         assertThat(MAIN.get(ROOT + ".internal.member.GroupEngine").getDirectDependenciesToSelf())
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
-                .allMatch(name -> name.matches(
-                        ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\.(placement\\.Placement|host(ed)?\\..*))"));
+                .allMatch(name -> name.matches(ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
+                        + "(hosts\\.root\\.Placement|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
     }
 
     @Test

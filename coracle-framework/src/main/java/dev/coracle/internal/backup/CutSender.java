@@ -5,7 +5,7 @@ import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effect.EffectState;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.LogHolds;
 import dev.coracle.node.Failure;

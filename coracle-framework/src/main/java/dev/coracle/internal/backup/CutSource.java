@@ -2,9 +2,9 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.delivery.Control;
-import dev.coracle.internal.delivery.ControlTask;
-import dev.coracle.internal.effect.EffectState;
+import dev.coracle.internal.effects.leader.Control;
+import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.Route;

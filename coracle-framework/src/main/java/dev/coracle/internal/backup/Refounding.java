@@ -5,7 +5,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.directory.StoredMembers;
-import dev.coracle.internal.effect.EffectEntry;
+import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberTable;

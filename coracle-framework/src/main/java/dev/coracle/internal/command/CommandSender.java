@@ -6,7 +6,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.SessionId;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.effect.EffectEntry;
+import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;

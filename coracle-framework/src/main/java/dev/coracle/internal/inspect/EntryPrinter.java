@@ -1,7 +1,7 @@
 package dev.coracle.internal.inspect;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.effect.EffectEntry;
+import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.StorageException;

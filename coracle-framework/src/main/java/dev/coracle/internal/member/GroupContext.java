@@ -2,7 +2,7 @@ package dev.coracle.internal.member;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.delivery.Recipients;
+import dev.coracle.internal.effects.leader.Recipients;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;

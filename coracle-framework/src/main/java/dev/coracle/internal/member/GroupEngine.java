@@ -16,7 +16,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.Lifecycle;

@@ -4,7 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.delivery.LeaderWork;
+import dev.coracle.internal.effects.leader.LeaderWork;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.membership.MembershipProtocol;

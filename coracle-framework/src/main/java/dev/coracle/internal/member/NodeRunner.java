@@ -5,7 +5,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.effects.Effects;
 import dev.coracle.internal.application.MachineUse;
-import dev.coracle.internal.effect.Message;
+import dev.coracle.internal.effects.state.Message;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.NodeSlot;

@@ -26,7 +26,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.Envelope;

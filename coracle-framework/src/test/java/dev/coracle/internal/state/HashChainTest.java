@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.Journal;
-import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.HashChain.Point;
 import dev.coracle.raft.ConfChangeSingle;

@@ -7,7 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.SessionId;
 import dev.coracle.StartException;
-import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;

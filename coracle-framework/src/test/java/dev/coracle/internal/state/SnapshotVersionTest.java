@@ -7,7 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
-import dev.coracle.internal.effect.EffectRules;
+import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;

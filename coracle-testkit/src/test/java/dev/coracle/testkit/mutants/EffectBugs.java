@@ -9,49 +9,49 @@ final class EffectBugs {
             new Mutant(
                     "a failed batch counts as published",
                     "EVENTS_ARRIVE_IN_ORDER",
-                    "internal/delivery/Publishers.java",
+                    "internal/effects/leader/Publishers.java",
                     "reply.failed(failed(Calls.cause(failure)));",
                     "reply.done(new Receipt(batch.last(), 0));"),
             new Mutant(
                     "the id of an effect has no term",
                     "EVENTS_ARRIVE_IN_ORDER",
-                    "internal/effect/Recorder.java",
+                    "internal/effects/state/Recorder.java",
                     "new EffectId(term, entry.index()",
                     "new EffectId(1, entry.index()"),
             new Mutant(
                     "a refused command keeps its effects",
                     "EVENTS_ARRIVE_IN_ORDER",
-                    "internal/effect/EffectRules.java",
+                    "internal/effects/state/EffectRules.java",
                     "return result;\n        } finally {",
                     "return result;\n        } catch (CommandRefusedException e) { recorder.commit(); throw e; } finally {"),
             new Mutant(
                     "a restored cluster publishes at once",
                     "RESTORED_EVENTS_WAIT",
-                    "internal/delivery/Publishers.java",
+                    "internal/effects/leader/Publishers.java",
                     "batch.origin().publishingCluster() != clusterId",
                     "clusterId == 0"),
             new Mutant(
                     "an entry fires a timer that is not due",
                     "TIMERS_FIRE_ONCE",
-                    "internal/effect/EffectRules.java",
+                    "internal/effects/state/EffectRules.java",
                     "state.timers.takeDue(millisOf(entry))",
                     "state.timers.takeDue(Long.MAX_VALUE)"),
             new Mutant(
                     "a cancelled timer stays",
                     "TIMERS_FIRE_ONCE",
-                    "internal/effect/Recorder.java",
+                    "internal/effects/state/Recorder.java",
                     "state.timers.remove(timer)",
                     "state.timers.get(timer)"),
             new Mutant(
                     "a message need not follow the last one",
                     "MESSAGES_APPLY_ONCE",
-                    "internal/effect/EffectRules.java",
+                    "internal/effects/state/EffectRules.java",
                     "if (isNext) {\n            Message message",
                     "if (true) {\n            Message message"),
             new Mutant(
                     "a message does not carry its mark",
                     "MESSAGES_APPLY_ONCE",
-                    "internal/effect/EffectRules.java",
+                    "internal/effects/state/EffectRules.java",
                     "state.marks.raise(receive.mark(), entry.index());",
                     ""),
             new Mutant(
@@ -63,19 +63,19 @@ final class EffectBugs {
             new Mutant(
                     "a snapshot forgets the keys",
                     "KEYS_APPLY_ONCE",
-                    "internal/effect/EffectState.java",
+                    "internal/effects/state/EffectState.java",
                     "keys = read.keys;",
                     ""),
             new Mutant(
                     "a full group takes commands",
                     "EFFECTS_BOUNDED",
-                    "internal/delivery/Admission.java",
+                    "internal/effects/leader/Admission.java",
                     "Limits.Part full = fullFor(data);",
                     "Limits.Part full = data.length > 0 ? null : fullFor(data);"),
             new Mutant(
                     "a full group takes no messages",
                     "EFFECTS_COMPLETE",
-                    "internal/delivery/MessageIntake.java",
+                    "internal/effects/leader/MessageIntake.java",
                     "limits.fill() > delivery.fill()",
                     "true"));
 

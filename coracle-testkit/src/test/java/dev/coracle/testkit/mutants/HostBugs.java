@@ -75,7 +75,7 @@ final class HostBugs {
             new Mutant(
                     "a host waits for a group without a leader for ever",
                     "MAINTENANCE_ENDS",
-                    "internal/hosted/StartReadiness.java",
+                    "internal/hosts/replicas/StartReadiness.java",
                     "nowNanos - stall.sinceNanos >= patienceNanos",
                     "nowNanos - stall.sinceNanos < -patienceNanos"),
             new Mutant(
@@ -87,7 +87,7 @@ final class HostBugs {
             new Mutant(
                     "one host swaps the messages of two groups",
                     "DURABLE_BEFORE_SAID",
-                    "internal/hosted/ReplicaFactory.java",
+                    "internal/hosts/replicas/ReplicaFactory.java",
                     "row.id(),\n                                    placed.memberId(),",
                     "placed.host() == 3 && row.id() <= 2 ? 3 - row.id() : row.id(), placed.memberId(),"));
 

@@ -9,7 +9,7 @@ final class PlacementBugs {
             new Mutant(
                     "the source leaves before the target votes",
                     "MOVES_ADD_FIRST",
-                    "internal/placement/MemberPlan.java",
+                    "internal/hosts/members/MemberPlan.java",
                     "boolean successorsVote = allVote &&",
                     "boolean successorsVote ="),
             new Mutant(
@@ -21,25 +21,25 @@ final class PlacementBugs {
             new Mutant(
                     "moves go on when the hosts are even",
                     "PLACEMENT_SETTLES",
-                    "internal/planning/Loads.java",
+                    "internal/hosts/planner/Loads.java",
                     "return difference >= 2 ||",
                     "return difference >= 1 ||"),
             new Mutant(
                     "nothing moves to a new host",
                     "PLACEMENT_SETTLES",
-                    "internal/planning/Planner.java",
+                    "internal/hosts/planner/Planner.java",
                     "movable.forEach(this::evenOut);",
                     ""),
             new Mutant(
                     "zones do not count",
                     "ZONES_ARE_DISPENSABLE",
-                    "internal/planning/Loads.java",
+                    "internal/hosts/planner/Loads.java",
                     "int dispensable = Math.max(1, (replicas - 1) / 2);",
                     "int dispensable = replicas;"),
             new Mutant(
                     "a replica that has moved keeps its files",
                     "MOVES_LEAVE_NOTHING",
-                    "internal/hosted/ReplicaSlot.java",
+                    "internal/hosts/replicas/ReplicaSlot.java",
                     "            drop(old);",
                     ""),
             new Mutant(
@@ -57,7 +57,7 @@ final class PlacementBugs {
             new Mutant(
                     "the messages to a group that does not exist are dropped",
                     "CREATED_GROUPS_KEEP_ALL",
-                    "internal/effect/EffectRules.java",
+                    "internal/effects/state/EffectRules.java",
                     "if (!message.isReturn()) {",
                     "if (message.isReturn()) {"));
 

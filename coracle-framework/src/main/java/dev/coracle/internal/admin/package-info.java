@@ -1,5 +1,0 @@
-/** Creates, deletes, repairs, recovers and restores groups on request, on whichever host is asked. */
-@NullMarked
-package dev.coracle.internal.admin;
-
-import org.jspecify.annotations.NullMarked;

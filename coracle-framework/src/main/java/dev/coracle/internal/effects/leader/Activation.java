@@ -1,0 +1,133 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effects.state.EffectRules;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Decides when a group's effects begin, and which requests wait for that. Thread-safe. */
+public final class Activation {
+    private final EffectState state;
+    private final BooleanSupplier hasHistory;
+    private final GroupVersions versions;
+    private final VersionGate gate;
+    private final Timing timing;
+    private final int since;
+
+    /** For a group that only takes messages, and for a copy under a new name. */
+    private final Beginning identity;
+
+    /** Null unless the machine is an {@code ActiveStateMachine}. */
+    private final @Nullable Beginning effects;
+
+    /** Whether a command has waited in vain for the members' versions. Later ones do not wait. */
+    private volatile boolean refused;
+
+    public Activation(
+            EffectRules<?, ?> rules,
+            Settings<?, ?, ?> settings,
+            GroupIdentity member,
+            Proposals proposals,
+            RequestTimer timer,
+            VersionGate gate,
+            GroupVersions versions) {
+        this.state = rules.state();
+        this.hasHistory = rules::hasHistory;
+        this.versions = versions;
+        this.gate = gate;
+        this.timing = proposals.timing();
+        since = settings.effectsSince;
+        Version needed = new Version(Version.EFFECTS.level(), false, since);
+        // A new application must not wait for a member that is down. None of its members can lack the level.
+        Beginning.VersionCheck check = since == 0
+                ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
+                : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
+        effects = settings.hasEffects()
+                ? new Beginning(state, proposals, timer, check, member, settings.group, true)
+                : null;
+        identity = new Beginning(
+                state,
+                proposals,
+                timer,
+                (deadline, reply, next) -> gate.pass(Version.EFFECTS, deadline, reply, next),
+                member,
+                settings.group,
+                false);
+    }
+
+    /** Whether the leader may have anything to do. */
+    boolean isRelevant() {
+        return effects != null || state.isUsed();
+    }
+
+    boolean hasIdentity() {
+        return identity.isApplied();
+    }
+
+    /** Runs {@code next} as soon as a command that needs a version may be logged. */
+    void beforeCommand(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (effects == null) {
+            next.run();
+        } else if (state.origin().active()
+                || needed.application() >= since
+                || versions.required().application() >= since) {
+            effects.await(deadlineNanos, reply, next);
+        } else if (!refused && !hasHistory.getAsBoolean()) {
+            // A new cluster of an application that was upgraded elsewhere should not drop the effects of its first
+            // commands.
+            effects.await(deadlineNanos, Replies.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
+        } else {
+            next.run();
+        }
+    }
+
+    private void goOnIfRefused(Failure failure, Reply<?> reply, Runnable next) {
+        if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {
+            refused = true;
+            next.run();
+        } else {
+            reply.failed(failure);
+        }
+    }
+
+    /** The same for messages, which a group can only take with an identity. */
+    void beforeMessages(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        gate.pass(
+                needed,
+                deadlineNanos,
+                reply,
+                () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
+    }
+
+    /** Whether {@link #advance} has nothing left to do. */
+    boolean isComplete() {
+        boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
+        return begun && (!state.origin().hasBegun() || versions.required().covers(Version.EFFECTS));
+    }
+
+    /** Makes one try without a request. On hosts, the last step keeps older hosts from joining. */
+    void advance(Reply<Done> reply) {
+        long deadlineNanos = timing.requestDeadlineNanos();
+        Runnable done = () -> reply.done(Done.DONE);
+        if (state.origin().hasBegun() && !identity.isApplied()) {
+            identity.await(deadlineNanos, reply, done);
+        } else if (effects == null || effects.isApplied()) {
+            gate.pass(Version.EFFECTS, deadlineNanos, reply, done);
+        } else if (versions.lowestApplicationVersion() >= since) {
+            effects.await(deadlineNanos, reply, done);
+        } else {
+            reply.failed(Replies.refused("not all members have version " + since));
+        }
+    }
+}

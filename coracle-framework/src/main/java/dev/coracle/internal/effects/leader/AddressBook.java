@@ -1,0 +1,196 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.state.Address;
+import dev.coracle.internal.effects.state.Binding;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Message;
+import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a group's record of its recipients in step with the catalogue, on its leader. It resolves and binds the names that exist, and
+ * has the messages to deleted groups returned.
+ *
+ * <p>A restored sender does not return them by itself. The recipient may be restored from the same backup next, with some of them applied.
+ */
+public final class AddressBook {
+    /** How many recipients one sweep corrects at once. */
+    private static final int MAX_CORRECTIONS = 64;
+
+    private final EffectState state;
+    private final Recipients recipients;
+    private final Proposals proposals;
+    private final LeaderWorker worker;
+    private final long ownCluster;
+
+    /** The number of deleted groups at the last sweep that found nothing. Confined to the worker, like {@link #sweeping}. */
+    private long swept = -1;
+
+    private boolean sweeping;
+
+    public AddressBook(
+            EffectState state, Recipients recipients, Proposals proposals, LeaderWorker worker, long ownCluster) {
+        this.state = state;
+        this.recipients = recipients;
+        this.proposals = proposals;
+        this.worker = worker;
+        this.ownCluster = ownCluster;
+    }
+
+    /** The way for a batch; null if it needs {@link #update} first. */
+    @Nullable
+    Route routeFor(EffectState.Batch batch) {
+        String name = batch.address().name();
+        CatalogueState catalogue = recipients.catalogue();
+        GroupRow first = catalogue.first(GroupNames.setOf(name));
+        GroupRow row = catalogue.group(name);
+        Binding binding = state.bindingOf(GroupNames.setOf(name));
+        if (first == null || row == null || binding == null || batch.address().kind() != Address.Kind.GROUP) {
+            return null;
+        }
+        boolean fits = binding.cluster() == recipients.clusterId()
+                ? binding.equals(bindingTo(first))
+                : !recipients.mayBeDeleted();
+        return fits ? recipients.routeTo(row) : null;
+    }
+
+    /** Logs what has become of a batch's recipient, or fails if nothing has. */
+    void update(EffectState.Batch batch, Reply<Receipt> reply) {
+        String name = GroupNames.setOf(batch.address().name());
+        CatalogueState known = recipients.catalogue();
+        GroupRow first = known.first(name);
+        if (batch.address().kind() == Address.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
+            reply.failed(
+                    Replies.refused(
+                            Couriers.GAP
+                                    + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`"));
+            return;
+        } else if (batch.address().kind() == Address.Kind.GROUP
+                || !recipients.mayBeDeleted()
+                || (first != null && !first.created())) {
+            propose(correction(name, known), reply);
+            return;
+        }
+        // This host may not have heard yet that the group was created, or created again.
+        recipients.catchUp(Replies.of(
+                current -> propose(
+                        !current.has(name) && isGone(name, batch, current)
+                                ? new EffectEntry.Abandon(name, Binding.NONE, batch.last())
+                                : correction(name, current),
+                        reply),
+                failure -> propose(correction(name, known), reply)));
+    }
+
+    private boolean isGone(String name, EffectState.Batch batch, CatalogueState current) {
+        return current.deletions().declared().contains(name)
+                || recipients.isCreatedAtRunTime(
+                        name, Message.typeOf(batch.items().get(0).payload()));
+    }
+
+    private void propose(@Nullable EffectEntry entry, Reply<Receipt> reply) {
+        if (entry == null) {
+            reply.failed(Replies.refused("the hosts have no such group; declare, create or restore it"));
+        } else {
+            proposals.propose(entry, Replies.onDone(reply, applied -> reply.done(Receipt.NONE)));
+        }
+    }
+
+    /** Null if the record is right, or this catalogue cannot tell. */
+    private @Nullable EffectEntry correction(String name, CatalogueState catalogue) {
+        Binding binding = state.bindingOf(name);
+        GroupRow first = catalogue.first(name);
+        if (binding != null && hasLostRecipient(name, binding, catalogue)) {
+            return new EffectEntry.Abandon(name, binding, EffectId.NONE);
+        }
+        if (first == null) {
+            return null;
+        }
+        int shards = catalogue.shards().getOrDefault(name, 0);
+        if (recipients.mayBeDeleted()) {
+            boolean isCurrent = binding != null
+                    && binding.cluster() == recipients.clusterId()
+                    && (binding.group() > first.id() || binding.equals(bindingTo(first)));
+            return isCurrent ? null : new EffectEntry.Bind(name, shards, bindingTo(first));
+        }
+        return binding == null ? new EffectEntry.Resolve(name, shards) : null;
+    }
+
+    private Binding bindingTo(GroupRow first) {
+        return new Binding(recipients.clusterId(), first.id(), ownCluster);
+    }
+
+    /** Whether the binding may have been made before this group was restored or recovered. */
+    private boolean isInherited(Binding binding, CatalogueState catalogue) {
+        return binding.equals(Binding.NONE)
+                ? isRestored(catalogue.group(state.origin().group()))
+                : binding.senderCluster() != ownCluster;
+    }
+
+    private static boolean isRestored(@Nullable GroupRow row) {
+        return row != null && row.firstMembers().isEmpty();
+    }
+
+    /** A restored sender goes on with a restored successor: both may be from one backup, and otherwise the recipient finds a gap. */
+    private boolean hasLostRecipient(String name, Binding binding, CatalogueState catalogue) {
+        GroupRow first = catalogue.first(name);
+        if (binding.equals(Binding.NONE)) {
+            return first == null && catalogue.deletions().declared().contains(name);
+        } else if (binding.cluster() != recipients.clusterId()) {
+            return first == null;
+        } else if (first == null) {
+            return catalogue.nextGroup() > binding.group();
+        }
+        return first.id() > binding.group() && !(isInherited(binding, catalogue) && isRestored(first));
+    }
+
+    private boolean awaitsRestore(String name, CatalogueState catalogue) {
+        Binding binding = state.bindingOf(name);
+        return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
+    }
+
+    /** Forgets deleted recipients that have no pending messages too. Otherwise the first message to a successor would be returned. */
+    void sweep(Runnable again) {
+        CatalogueState catalogue = recipients.catalogue();
+        if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
+            return;
+        }
+        List<EffectEntry> corrections = state.recipients().stream()
+                .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
+                .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
+                .limit(MAX_CORRECTIONS)
+                .toList();
+        if (corrections.isEmpty()) {
+            swept = catalogue.deleted();
+            return;
+        }
+        sweeping = true;
+        Runnable end = () -> {
+            sweeping = false;
+            again.run();
+        };
+        corrections.stream().skip(1).forEach(entry -> proposals.propose(entry, Replies.ignored()));
+        proposals.propose(
+                corrections.get(0),
+                worker.<@Nullable Object>reply(
+                        applied -> end.run(),
+                        failure -> worker.schedule(end, proposals.timing().tickNanos())));
+    }
+
+    /** In another cluster, the record stays for the restore of the recipient, and any group of its name takes the messages. */
+    private boolean mayForget(String name) {
+        Binding binding = state.bindingOf(name);
+        return binding != null
+                && (binding.equals(Binding.NONE) || binding.cluster() == recipients.clusterId())
+                && !state.hasPendingMessages(name);
+    }
+}

@@ -1,0 +1,111 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.CommandGate;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps commands out of the log until effects have begun, and while the group's effects exceed a limit. */
+public final class Admission implements CommandGate {
+    private final EffectState state;
+    private final Activation activation;
+    private final Limits limits;
+    private final Pacer pacer;
+    private final EffectReport report;
+    private final Clock clock;
+    private final long keepKeysMillis;
+    private final boolean isNative;
+
+    /** The node's own limit is higher on hosts, to leave room for messages. */
+    private final int maxProposalBytes;
+
+    public Admission(
+            EffectState state,
+            Activation activation,
+            Limits limits,
+            Pacer pacer,
+            EffectReport report,
+            Settings<?, ?, ?> settings,
+            LogFormat format,
+            Clock clock) {
+        this.state = state;
+        this.activation = activation;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.report = report;
+        this.clock = clock;
+        keepKeysMillis = settings.keepKeys.toMillis();
+        isNative = format instanceof NativeFormat;
+        maxProposalBytes =
+                settings.group.isEmpty() ? Integer.MAX_VALUE : settings.maxCommandBytes() + format.overheadBytes();
+    }
+
+    @Override
+    public void pass(
+            byte[] data,
+            Version needed,
+            long deadlineNanos,
+            Reply<@Nullable Object> reply,
+            Consumer<Reply<@Nullable Object>> propose) {
+        int bytes = data.length + Long.BYTES;
+        if (bytes > maxProposalBytes) {
+            reply.failed(Replies.failure(
+                    Failure.Kind.TOO_LARGE,
+                    "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
+        } else if (!activation.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
+            propose.accept(reply);
+        } else if (hasRoom(data, reply)) {
+            activation.beforeCommand(
+                    needed,
+                    deadlineNanos,
+                    reply,
+                    () -> pacer.submit(deadlineNanos, reply, turn -> {
+                        if (hasRoom(data, turn)) {
+                            propose.accept(turn);
+                        }
+                    }));
+        }
+    }
+
+    /** Fails the reply if there is none. */
+    private boolean hasRoom(byte[] data, Reply<?> reply) {
+        Limits.Part full = fullFor(data);
+        if (full != null) {
+            reply.failed(report.overloaded(full));
+        }
+        return full == null;
+    }
+
+    /** A repetition adds nothing, and must get its result. A new key may take the place of one that has expired. */
+    private Limits.@Nullable Part fullFor(byte[] data) {
+        Limits.Part full = limits.full();
+        if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
+            return full;
+        }
+        long nowMillis = clock.timeMillis();
+        if (state.hasKey(EffectEntry.Keyed.nameIn(data), nowMillis)) {
+            return null;
+        }
+        return full != null || state.counts().firstExpiryMillis() <= nowMillis ? full : limits.keys;
+    }
+
+    @Override
+    public byte[] entryOf(byte[] data, long nowMillis) {
+        return hasKey(data) ? EffectEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
+    }
+
+    /** No other entry of effects comes from outside. */
+    private boolean hasKey(byte[] data) {
+        return isNative && data[0] == Envelope.EFFECTS;
+    }
+}

@@ -1,0 +1,48 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.effects.state.Item;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consecutive messages on their way from one group's leader to another's.
+ *
+ * @param sender the sender's identity
+ * @param predecessor the message before the first; null if the first may follow any
+ * @param fill how full the sender is; see {@link MessageIntake}
+ * @param messages at least one; only their ids and payloads travel
+ */
+public record Delivery(
+        long sender, String senderName, long mark, @Nullable EffectId predecessor, double fill, List<Item> messages) {
+    private static final int MIN_MESSAGE_BYTES = 24;
+
+    void write(ByteWriter out) {
+        out.int64(sender).text(senderName).int64(mark).bool(predecessor != null);
+        if (predecessor != null) {
+            Item.writeId(predecessor, out);
+        }
+        out.int64(Double.doubleToLongBits(fill)).int32(messages.size());
+        messages.forEach(message -> Item.writeId(message.id(), out).bytes(message.payload()));
+    }
+
+    public static Delivery read(ByteReader in) throws MalformedException {
+        long sender = in.int64("sender");
+        String name = in.text("senderName");
+        ByteReader.require(GroupNames.isGroup(name), "senderName", "must be the name of a group");
+        long mark = in.int64("mark");
+        EffectId predecessor = in.bool("hasPredecessor") ? Item.readId(in) : null;
+        double fill = Double.longBitsToDouble(in.int64("fill"));
+        List<Item> messages = new ArrayList<>();
+        for (int left = in.count("messages", MIN_MESSAGE_BYTES); left > 0; left--) {
+            messages.add(new Item(Item.readId(in), 0, "", in.bytes("message")));
+        }
+        ByteReader.require(!messages.isEmpty(), "messages", "there must be at least one");
+        return new Delivery(sender, name, mark, predecessor, fill, messages);
+    }
+}

@@ -1,0 +1,153 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effects.state.Address;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Origin;
+import dev.coracle.node.Failure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** Describes a group's pending effects: for the status, its warnings and the refusal of commands. Thread-safe, and never blocks. */
+public final class EffectReport {
+    /** How long effects may wait before that is a warning: after a failure, and without one. */
+    private static final Duration FAILED_PATIENCE = Duration.ofSeconds(2);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final double WARNING_FILL = 0.8;
+    private static final int MAX_LISTED = 3;
+
+    private final EffectState state;
+    private final Limits limits;
+    private final Lanes lanes;
+    private final Proposals proposals;
+    private final long clusterId;
+
+    public EffectReport(EffectState state, Limits limits, Lanes lanes, Proposals proposals, long clusterId) {
+        this.state = state;
+        this.limits = limits;
+        this.lanes = lanes;
+        this.proposals = proposals;
+        this.clusterId = clusterId;
+    }
+
+    public EffectsStatus status() {
+        Origin origin = state.origin();
+        EffectState.Counts counts = state.counts();
+        List<EffectsStatus.Backlog> backlogs = state.pending().stream()
+                .map(pending -> new EffectsStatus.Backlog(
+                        pending.address().kind() == Address.Kind.TOPIC
+                                ? EffectsStatus.Kind.EVENTS
+                                : EffectsStatus.Kind.MESSAGES,
+                        pending.address().name(),
+                        pending.count(),
+                        since(pending.oldest().timeMillis()),
+                        pending.oldest().id(),
+                        pending.newest(),
+                        leads() && isLate(pending) ? reasonFor(pending) : problemOf(pending.address())))
+                .toList();
+        return new EffectsStatus(
+                origin.active(),
+                origin.active() && origin.publishingCluster() != clusterId,
+                backlogs,
+                counts.timers(),
+                since(counts.firstTimerMillis()),
+                counts.keys(),
+                counts.returned(),
+                limits.usage());
+    }
+
+    private Duration since(long timeMillis) {
+        long nowMillis = proposals.nowMillis();
+        return timeMillis >= nowMillis ? Duration.ZERO : Duration.ofMillis(nowMillis - timeMillis);
+    }
+
+    private boolean leads() {
+        return proposals.node().leader() == proposals.node().id();
+    }
+
+    private String problemOf(Address address) {
+        String problem = leads() ? lanes.problemOf(address) : "";
+        // A lane learns of the release only at its next try.
+        return problem.equals(Publishers.HELD) && state.origin().publishingCluster() == clusterId ? "" : problem;
+    }
+
+    boolean hasGap(String group) {
+        return problemOf(Address.ofGroup(group)).startsWith(Couriers.GAP);
+    }
+
+    /** Only the leader warns, since all members have the same effects. */
+    public List<String> warnings() {
+        if (!state.isUsed() || !leads()) {
+            return List.of();
+        }
+        List<EffectState.Pending> late = state.pending().stream()
+                .filter(this::isLate)
+                .sorted(Comparator.comparingLong(pending -> pending.oldest().timeMillis()))
+                .toList();
+        List<String> warnings = new ArrayList<>();
+        late.stream().limit(MAX_LISTED).map(this::describe).forEach(warnings::add);
+        if (late.size() > MAX_LISTED) {
+            warnings.add("the effects for " + (late.size() - MAX_LISTED) + " more topics and groups wait too");
+        }
+        EffectState.Counts counts = state.counts();
+        if (since(counts.firstTimerMillis()).compareTo(PATIENCE) > 0) {
+            warnings.add("a timer has been due for "
+                    + since(counts.firstTimerMillis()).toSeconds() + " s"
+                    + (limits.backlog.isFull() ? ", and waits until fewer events and messages are pending" : ""));
+        }
+        for (Limits.Part part : List.of(limits.backlog, limits.timers)) {
+            if (part.fill() >= WARNING_FILL) {
+                warnings.add(part.describe()
+                        + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
+            }
+        }
+        // Expired keys stay until new ones need their room.
+        if (limits.keys.fill() >= WARNING_FILL
+                && since(counts.firstExpiryMillis()).compareTo(PATIENCE) < 0) {
+            warnings.add(limits.keys.describe() + "; there it refuses new keys until old ones expire");
+        }
+        return warnings;
+    }
+
+    private boolean isLate(EffectState.Pending pending) {
+        return since(pending.oldest().timeMillis())
+                        .compareTo(problemOf(pending.address()).isEmpty() ? PATIENCE : FAILED_PATIENCE)
+                > 0;
+    }
+
+    private String reasonFor(EffectState.Pending pending) {
+        String problem = problemOf(pending.address());
+        if (problem.isEmpty()) {
+            problem = pending.address().kind() == Address.Kind.TOPIC
+                    ? "its publisher is slow, or hangs"
+                    : "that group is slow";
+        }
+        return problem;
+    }
+
+    private String describe(EffectState.Pending pending) {
+        return nameOf(pending.address()) + " wait (" + pending.count() + ", the oldest for "
+                + since(pending.oldest().timeMillis()).toSeconds() + " s): " + reasonFor(pending);
+    }
+
+    static String nameOf(Address address) {
+        return (address.kind() == Address.Kind.TOPIC ? "the events of \"" : "the messages to \"") + address.name()
+                + "\"";
+    }
+
+    /** Names the largest outbox, whose problem may be the same refusal by a group further on. */
+    Failure overloaded(Limits.Part full) {
+        String cause = full.equals(limits.backlog)
+                ? state.pending().stream()
+                        .max(Comparator.comparingLong(EffectState.Pending::bytes))
+                        .map(largest -> "; " + describe(largest))
+                        .orElse("")
+                : "";
+        return Replies.failure(Failure.Kind.OVERLOADED, "the group is full: " + full.describe() + cause);
+    }
+}

@@ -1,0 +1,45 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The one thread on which a leader works on its effects. It exists only once there is work. No application code runs on it. */
+public final class LeaderWorker implements AutoCloseable {
+    private final Supplier<World.Worker> factory;
+
+    /** Guarded by this, like {@link #closed}. */
+    private World.@Nullable Worker worker;
+
+    private boolean closed;
+
+    public LeaderWorker(Supplier<World.Worker> factory) {
+        this.factory = factory;
+    }
+
+    synchronized void schedule(Runnable task, long delayNanos) {
+        if (!closed) {
+            worker = worker == null ? factory.get() : worker;
+            worker.schedule(task, delayNanos);
+        }
+    }
+
+    /** A reply that any thread may call, and whose functions run on this worker. */
+    <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
+        return Replies.<T>of(
+                result -> schedule(() -> next.accept(result), 0),
+                failure -> schedule(() -> onFailure.accept(failure), 0));
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (worker != null) {
+            worker.close();
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Item;
+import dev.coracle.internal.effects.state.Message;
+import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks and logs the messages of other groups, on the recipient's leader. Thread-safe.
+ *
+ * <p>A full group takes messages only from a sender that is at least as full. So a group only ever waits for a fuller one, and no
+ * ring of full groups can wait for itself. And since messages then move only from fuller groups to emptier ones, while all of these
+ * refuse outside commands, no backlog grows without limit.
+ */
+public final class MessageIntake<C> {
+    private final Settings<C, ?, ?> settings;
+    private final EffectState state;
+    private final Activation activation;
+    private final Limits limits;
+    private final Pacer pacer;
+    private final EffectReport report;
+    private final Proposals proposals;
+
+    public MessageIntake(
+            Settings<C, ?, ?> settings,
+            EffectState state,
+            Activation activation,
+            Limits limits,
+            Pacer pacer,
+            EffectReport report,
+            Proposals proposals) {
+        this.settings = settings;
+        this.state = state;
+        this.activation = activation;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.report = report;
+        this.proposals = proposals;
+    }
+
+    /** Runs the application's codec and check. */
+    void take(Delivery delivery, long deadlineNanos, Reply<Receipt> reply) {
+        // What this member has applied is committed, even if it is a new leader that lags.
+        Receipt known = state.receiptFor(delivery.sender());
+        Limits.Part full = fullFor(delivery);
+        if (settings.group.isEmpty()) {
+            reply.failed(Replies.refused("only the groups of a RaftHost take messages"));
+        } else if (activation.hasIdentity() && !delivery.messages().get(0).id().isAfter(known.last())) {
+            reply.done(known);
+        } else if (full != null) {
+            reply.failed(report.overloaded(full));
+        } else {
+            try {
+                checkAndPropose(delivery, deadlineNanos, reply);
+            } catch (MalformedException e) {
+                reply.failed(Replies.refused("a message cannot be read: " + e.getMessage()));
+            }
+        }
+    }
+
+    private Limits.@Nullable Part fullFor(Delivery delivery) {
+        Limits.Part full = limits.full();
+        return full != null
+                        && limits.fill() > delivery.fill()
+                        && !delivery.senderName().equals(settings.group)
+                ? full
+                : null;
+    }
+
+    private void checkAndPropose(Delivery delivery, long deadlineNanos, Reply<Receipt> reply)
+            throws MalformedException {
+        List<EffectEntry.Receive> entries = new ArrayList<>();
+        Version needed = Version.NONE;
+        EffectId predecessor = delivery.predecessor();
+        for (Item item : delivery.messages()) {
+            Message message = Message.decode(item.payload());
+            String refusal = "";
+            try {
+                needed = needed.max(message.isReturn() ? Version.NONE : check(message));
+            } catch (CommandRefusedException | IllegalArgumentException e) {
+                refusal = Message.shortened(String.valueOf(e.getMessage()));
+                refusal = refusal.isEmpty() ? "no reason is given" : refusal;
+            }
+            entries.add(new EffectEntry.Receive(
+                    delivery.mark(),
+                    delivery.sender(),
+                    delivery.senderName(),
+                    predecessor,
+                    item.id(),
+                    refusal,
+                    item.payload()));
+            predecessor = item.id();
+        }
+        activation.beforeMessages(needed, deadlineNanos, reply, () -> {
+            Collector collector = new Collector(entries.size(), reply);
+            entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
+                // No message counts after one that was left out.
+                Failure failure = collector.failure;
+                Limits.Part full = failure == null ? fullFor(delivery) : null;
+                if (failure != null) {
+                    turn.failed(failure);
+                } else if (full != null) {
+                    turn.failed(report.overloaded(full));
+                } else {
+                    proposals.propose(entry, deadlineNanos, turn);
+                }
+            }));
+        });
+    }
+
+    private Version check(Message message) {
+        if (!message.type().equals(settings.type)) {
+            throw new CommandRefusedException("type: \"" + message.type() + "\" is not the type of \"" + settings.group
+                    + "\", which is \"" + settings.type + "\"");
+        }
+        if (message.keyHash() < 0 && !GroupNames.setOf(settings.group).equals(settings.group)) {
+            throw new CommandRefusedException("recipient: \"" + GroupNames.setOf(settings.group)
+                    + "\" is a set of shards; choose one with of(key)");
+        }
+        if (message.body().length > settings.maxEntryBytes) {
+            throw new CommandRefusedException("command: " + message.body().length + " bytes, must not exceed "
+                    + settings.name("maxEntryBytes") + " " + settings.maxEntryBytes);
+        }
+        return ApplicationCode.check(message.body(), settings.commands, settings::checkCommand);
+    }
+
+    /** Replies when all entries have ended: with the last receipt, or with a failure if there is none. */
+    private static final class Collector implements Reply<@Nullable Object> {
+        private final Reply<Receipt> reply;
+        private final AtomicInteger open;
+        private volatile @Nullable Receipt receipt;
+        private volatile @Nullable Failure failure;
+
+        Collector(int entries, Reply<Receipt> reply) {
+            this.reply = reply;
+            open = new AtomicInteger(entries);
+        }
+
+        @Override
+        public void done(@Nullable Object result) {
+            receipt = (Receipt) result;
+            countDown();
+        }
+
+        @Override
+        public void failed(Failure cause) {
+            failure = cause;
+            countDown();
+        }
+
+        private void countDown() {
+            if (open.decrementAndGet() == 0) {
+                Receipt last = receipt;
+                if (last != null) {
+                    reply.done(last);
+                } else {
+                    reply.failed(Objects.requireNonNull(failure));
+                }
+            }
+        }
+    }
+}

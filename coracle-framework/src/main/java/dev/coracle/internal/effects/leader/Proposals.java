@@ -1,0 +1,49 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/** A group's node, as the leader's work on effects uses it. Requests fail unless this member leads. Thread-safe. */
+public record Proposals(NodeSlot node, Timing timing) {
+    long nowMillis() {
+        return timing.clock().timeMillis();
+    }
+
+    void propose(EffectEntry entry, Reply<@Nullable Object> reply) {
+        propose(entry, timing.requestDeadlineNanos(), reply);
+    }
+
+    void propose(EffectEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.propose(entry.encode(), NativeFormat.INSTANCE.commandContext(nowMillis()), deadlineNanos, reply);
+        }
+    }
+
+    /** Logs an empty entry, and succeeds when this member has applied it. */
+    void barrier(Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.barrier(timing.requestDeadlineNanos(), reply);
+        }
+    }
+
+    /** Succeeds when this member has applied all that was committed before the call. */
+    void catchUp(long deadlineNanos, Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.read(deadlineNanos, reply);
+        }
+    }
+}

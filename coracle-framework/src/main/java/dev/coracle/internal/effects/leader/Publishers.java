@@ -1,0 +1,102 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Topic;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Item;
+import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TopicPublisher;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+
+/** Hands events to the application's publishers. */
+public final class Publishers implements Carrier {
+    static final String HELD =
+            "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
+
+    private final Map<String, TopicPublisher<?>> publishers;
+    private final Function<String, Executor> threads;
+    private final long clusterId;
+    private final String setting;
+
+    /** Each is made for the first batch of its topic. Confined to the leader's worker. */
+    private final Map<String, Executor> executors = new HashMap<>();
+
+    /** @param threads gives the executor of a topic */
+    public Publishers(Settings<?, ?, ?> settings, Function<String, Executor> threads, long clusterId) {
+        this.publishers = settings.publishers;
+        this.threads = threads;
+        this.clusterId = clusterId;
+        setting = settings.name("publisher");
+    }
+
+    @Override
+    public void carry(EffectState.Batch batch, Reply<Receipt> reply) {
+        String topic = batch.address().name();
+        TopicPublisher<?> publisher = publishers.get(topic);
+        if (batch.origin().publishingCluster() != clusterId) {
+            reply.failed(Replies.refused(HELD));
+        } else if (publisher == null) {
+            reply.failed(Replies.refused("the leader has no " + setting + " for this topic"));
+        } else {
+            try {
+                executors.computeIfAbsent(topic, threads).execute(() -> publish(publisher, batch, reply));
+            } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+                reply.failed(Replies.refused("there is no thread for its publisher: " + noThread));
+            }
+        }
+    }
+
+    private static <T> void publish(TopicPublisher<T> target, EffectState.Batch batch, Reply<Receipt> reply) {
+        try {
+            String source = HexFormat.of().toHexDigits(batch.origin().identity());
+            List<Event<T>> events = new ArrayList<>(batch.items().size());
+            for (Item item : batch.items()) {
+                T value = decode(target.topic(), item);
+                events.add(new Event<>(
+                        source, batch.origin().group(), item.id(), Instant.ofEpochMilli(item.timeMillis()), value));
+            }
+            CompletionStage<?> stored = Objects.requireNonNull(
+                    target.publisher().publish(Collections.unmodifiableList(events)), "publish returned null");
+            var unused = stored.whenComplete((result, failure) -> {
+                if (failure == null) {
+                    reply.done(new Receipt(batch.last(), 0));
+                } else {
+                    reply.failed(failed(Calls.cause(failure)));
+                }
+            });
+        } catch (Throwable thrown) {
+            reply.failed(failed(thrown));
+        }
+    }
+
+    /** The codec gets a copy, since the bytes are replicated state. */
+    private static <T> T decode(Topic<T> topic, Item item) {
+        try {
+            return topic.codec().decode(item.payload().clone());
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "the event " + item.id() + " cannot be decoded: " + ApplicationCode.describe(e), e);
+        }
+    }
+
+    private static Failure failed(Throwable thrown) {
+        return Replies.refused("its publisher has failed with " + ApplicationCode.describe(thrown));
+    }
+}

@@ -1,0 +1,299 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Returned;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.raft.Check;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies the entries that concern effects. The outcome depends on the log alone, and on no setting or clock of this member. */
+public final class EffectRules<C, R extends @Nullable Object> implements EffectHandler<C, R> {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final EffectState state = new EffectState();
+    private final Codec<C> codec;
+    private final KeyRules<R> keys;
+    private final UnaryOperator<String> names;
+
+    /** Null if the application's commands have no effects. */
+    private final @Nullable ActiveStateMachine<C, R> active;
+
+    /** Whether the machine is active, and claims that it has always been. */
+    private final boolean activeFromStart;
+
+    private long term;
+
+    /** Whether the machine has been given a command or a snapshot. */
+    private volatile boolean hasHistory;
+
+    public EffectRules(Settings<C, R, ?> settings) {
+        codec = settings.commands;
+        keys = new KeyRules<>(state, settings.results);
+        names = settings.names;
+        active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
+        activeFromStart = active != null && settings.effectsSince == 0;
+    }
+
+    public EffectState state() {
+        return state;
+    }
+
+    /** Thread-safe. */
+    public boolean hasHistory() {
+        return hasHistory;
+    }
+
+    @Override
+    public void onEntry(long entryTerm) {
+        term = entryTerm;
+    }
+
+    @Override
+    public void beforeCommand() {
+        if (!hasHistory) {
+            hasHistory = true;
+            requireFittingMachine();
+        }
+    }
+
+    private void requireFittingMachine() {
+        if (active == null && state.origin.active()) {
+            throw new MismatchException(
+                    "state machine: it is no ActiveStateMachine, but the commands of its cluster have effects."
+                            + " Start the version of the application that has them");
+        }
+        if (hasHistory && activeFromStart && !state.origin.active()) {
+            throw new MismatchException(
+                    names.apply("effectsSince") + ": is missing, but this cluster has run without effects."
+                            + " Raise " + names.apply("applicationVersion") + ", and set " + names.apply("effectsSince")
+                            + " to that version, so that effects begin when all members have it");
+        }
+    }
+
+    @Override
+    public R run(StateMachine<C, R> machine, C command, EntryInfo entry) {
+        if (active == null) {
+            return machine.apply(command, entry);
+        }
+        Recorder<C> recorder = new Recorder<>(state, codec, entry, term);
+        try {
+            R result = machine.apply(command, entry.withEffects(recorder));
+            recorder.commit();
+            return result;
+        } finally {
+            recorder.close();
+        }
+    }
+
+    @Override
+    public @Nullable Object apply(EntryInfo entry, byte[] data, Commands<R> commands) {
+        Object result = null;
+        try {
+            EffectEntry decoded = EffectEntry.decode(data);
+            if (decoded instanceof EffectEntry.Keyed keyed) {
+                result = keys.apply(entry, term, keyed, commands);
+            } else if (decoded instanceof EffectEntry.Receive message) {
+                result = receive(entry, message, commands);
+            } else if (decoded instanceof EffectEntry.Fire) {
+                fire(entry, commands);
+            } else {
+                change(entry, decoded);
+                requireFittingMachine();
+            }
+        } catch (MalformedException e) {
+            throw Check.fail("entry %d cannot be read: %s", entry.index(), e.getMessage());
+        }
+        state.changed();
+        return result;
+    }
+
+    private void change(EntryInfo info, EffectEntry entry) throws MalformedException {
+        long index = info.index();
+        synchronized (state) {
+            Origin origin = state.origin;
+            if (entry instanceof EffectEntry.Begin begin) {
+                begin(begin, origin);
+            } else if (!origin.hasBegun()) {
+                LOG.debug("entry {} has no effect, since effects have not begun", index);
+            } else if (entry instanceof EffectEntry.Acknowledge acknowledge) {
+                state.marks.raise(acknowledge.mark(), index);
+                acknowledge.ids().forEach(state.outboxes::acknowledge);
+            } else if (entry instanceof EffectEntry.Resolve resolve) {
+                state.outboxes.resolve(resolve.recipient(), resolve.shards());
+            } else if (entry instanceof EffectEntry.Bind bind) {
+                state.outboxes.resolve(bind.recipient(), bind.shards());
+                state.outboxes.bind(bind.recipient(), bind.binding());
+            } else if (entry instanceof EffectEntry.Abandon abandon) {
+                abandon(info, abandon);
+            } else if (entry instanceof EffectEntry.Release release) {
+                state.origin = new Origin(origin.identity(), origin.group(), origin.active(), release.cluster());
+            } else {
+                Outbox outbox = state.outboxes.all().get(Address.ofGroup(((EffectEntry.AcceptGap) entry).group()));
+                if (outbox != null) {
+                    outbox.acceptGap();
+                }
+            }
+        }
+    }
+
+    /** Each message becomes a timer, so that its return is a command of its own. A return has nobody left to take it. */
+    private void abandon(EntryInfo entry, EffectEntry.Abandon abandon) throws MalformedException {
+        String reason = state.outboxes.recipients().containsKey(abandon.recipient())
+                ? "the group was deleted, and may have applied the message before"
+                : "there is no such group; create it first";
+        int position = 0;
+        for (Item item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
+            Message message = Message.decode(item.payload());
+            if (!message.isReturn()) {
+                EffectId id = new EffectId(term, entry.index(), position++);
+                byte[] payload = Message.returnOf(message.body(), abandon.recipient(), reason, 0)
+                        .encode();
+                state.timers.put(new Item(id, millisOf(entry), Recorder.OF_RETURN + id, payload));
+            }
+        }
+    }
+
+    private void begin(EffectEntry.Begin begin, Origin before) {
+        boolean same = before.hasBegunAs(begin.group());
+        if (!same) {
+            state.outboxes.dropMessages();
+            state.received.clear();
+        }
+        state.origin = new Origin(
+                same ? before.identity() : begin.identity(),
+                begin.group(),
+                before.active() || begin.active(),
+                before.active() ? before.publishingCluster() : begin.cluster());
+        state.used = true;
+    }
+
+    private void fire(EntryInfo entry, Commands<R> commands) throws MalformedException {
+        Item timer;
+        synchronized (state) {
+            timer = state.timers.takeDue(millisOf(entry));
+        }
+        if (timer == null) {
+            return;
+        }
+        if (timer.name().startsWith(Recorder.OF_RETURN)) {
+            takeReturn(entry, Message.decode(timer.payload()), commands);
+            return;
+        }
+        try {
+            // The machine may change the bytes of its command, which a snapshot may still have to write.
+            commands.apply(entry, timer.payload().clone());
+        } catch (CommandRefusedException e) {
+            LOG.debug("the command of the timer at entry {} is refused: {}", entry.index(), e.getMessage());
+        }
+    }
+
+    private Receipt receive(EntryInfo entry, EffectEntry.Receive receive, Commands<R> commands)
+            throws MalformedException {
+        Check.that(state.origin.hasBegun(), "entry %d is a message, and effects have not begun", entry.index());
+        boolean isNext;
+        synchronized (state) {
+            state.marks.raise(receive.mark(), entry.index());
+            EffectId last = state.received.getOrDefault(receive.sender(), EffectId.NONE);
+            isNext =
+                    receive.id().isAfter(last) && (receive.predecessor() == null || last.equals(receive.predecessor()));
+            if (isNext) {
+                state.received.put(receive.sender(), receive.id());
+            }
+        }
+        if (isNext) {
+            Message message = Message.decode(receive.message());
+            if (message.isReturn()) {
+                takeReturn(entry, message, commands);
+            } else if (!receive.refusal().isEmpty()) {
+                queueReturn(entry, receive.senderName(), message, receive.refusal());
+            } else {
+                try {
+                    commands.apply(entry, message.body());
+                } catch (CommandRefusedException e) {
+                    queueReturn(entry, receive.senderName(), message, e.getMessage());
+                }
+            }
+        }
+        return state.receiptFor(receive.sender());
+    }
+
+    /** The return is addressed like a message with a key, so that it keeps its place among those to the same shard. */
+    private void queueReturn(EntryInfo entry, String sender, Message refused, String reason) {
+        long shard = GroupNames.numberOf(sender);
+        Message message = Message.returnOf(refused.body(), GroupNames.setOf(state.origin.group()), reason, shard);
+        Item item = new Item(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
+        synchronized (state) {
+            state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
+        }
+    }
+
+    private void takeReturn(EntryInfo entry, Message message, Commands<R> commands) throws MalformedException {
+        Returned returned = message.returned();
+        synchronized (state) {
+            state.returned++;
+        }
+        try {
+            Optional<byte[]> answer = commands.onReturned(
+                    entry,
+                    returned,
+                    () -> active == null
+                            ? Optional.empty()
+                            : active.onReturned(returned).map(codec::encode));
+            if (answer.isPresent()) {
+                commands.apply(entry, answer.get());
+            } else {
+                warn(entry, returned, "onReturned has no command for it");
+            }
+        } catch (CommandRefusedException e) {
+            warn(entry, returned, "its return is refused too: " + e.getMessage());
+        }
+    }
+
+    private void warn(EntryInfo entry, Returned returned, String why) {
+        String text = (returned + "; " + why).replaceAll("\\p{Cc}", " ");
+        LOG.warn("entry {} of \"{}\" drops {}", entry.index(), state.origin.group(), text);
+    }
+
+    static long millisOf(EntryInfo entry) {
+        return entry.time().orElse(Instant.EPOCH).toEpochMilli();
+    }
+
+    /** A snapshot from before the effects could not be told from one of an application that has run without them. */
+    @Override
+    public boolean mayPin() {
+        return !activeFromStart || state.origin.active();
+    }
+
+    @Override
+    public StateMachine.@Nullable PinnedState pin() {
+        return state.used ? state.pin() : null;
+    }
+
+    @Override
+    public void restore(@Nullable InputStream data) throws IOException {
+        Check.that(data != null || !state.used, "a snapshot without effects follows entries with effects");
+        if (data != null) {
+            state.clear();
+            state.restore(data);
+        }
+        hasHistory = true;
+        requireFittingMachine();
+        state.replaced();
+    }
+}

@@ -1,0 +1,276 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.StateMachine;
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.state.Pieces;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated effects of a group. Only {@link EffectRules} changes them, on the applier thread and under this object's lock,
+ * which it never holds while the application runs. The public methods are for the leader's work, and any thread may call them.
+ */
+public final class EffectState {
+    private static final int FIRST_VERSION = 1;
+
+    /** Adds the bindings. It is written only if there are any. */
+    private static final int VERSION = 2;
+
+    /** The estimated heap of each part, in bytes. */
+    public record Sizes(long backlog, long timers, long keys) {
+        public static final Sizes NONE = new Sizes(0, 0, 0);
+    }
+
+    /**
+     * The oldest effects of an outbox that have not been sent.
+     *
+     * @param predecessor the effect before the first item
+     * @param acceptsGap whether the first item may follow any other
+     * @param mark the sender's {@linkplain Marks mark}
+     * @param items at least one
+     */
+    public record Batch(
+            Address address, Origin origin, EffectId predecessor, boolean acceptsGap, long mark, List<Item> items) {
+        public EffectId last() {
+            return items.get(items.size() - 1).id();
+        }
+    }
+
+    /** An outbox that is not empty. */
+    public record Pending(Address address, int count, long bytes, Item oldest, EffectId newest) {}
+
+    /** The numbers of an {@code EffectsStatus}. The times are {@link Long#MAX_VALUE} without a timer or key. */
+    public record Counts(int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned) {}
+
+    Outboxes outboxes = new Outboxes();
+    Schedule timers = new Schedule();
+    Schedule keys = new Schedule();
+    Marks marks = new Marks(0);
+
+    /** The last message from each sender, by its identity. */
+    final NavigableMap<Long, EffectId> received = new TreeMap<>();
+
+    long returned;
+    volatile Origin origin = Origin.NONE;
+
+    /** Whether snapshots have effects. Until then they have the bytes of earlier versions. */
+    volatile boolean used;
+
+    private volatile Sizes sizes = Sizes.NONE;
+    private LongConsumer onChange = growthBytes -> {};
+
+    /** Sets who is told of each change, and of the bytes that it has added, on the applier thread. Called before the applier runs. */
+    public void onChange(LongConsumer listener) {
+        onChange = listener;
+    }
+
+    /** Called after a change, without the lock. */
+    void changed() {
+        Sizes before = sizes;
+        Sizes after = measure();
+        sizes = after;
+        onChange.accept(Math.max(0, after.backlog - before.backlog)
+                + Math.max(0, after.timers - before.timers)
+                + Math.max(0, after.keys - before.keys));
+    }
+
+    /** The same after a snapshot, whose effects no single command has added. */
+    void replaced() {
+        sizes = measure();
+        onChange.accept(0);
+    }
+
+    private Sizes measure() {
+        return new Sizes(outboxes.bytes(), timers.bytes(), keys.bytes());
+    }
+
+    public boolean isUsed() {
+        return used;
+    }
+
+    public Origin origin() {
+        return origin;
+    }
+
+    public Sizes sizes() {
+        return sizes;
+    }
+
+    public synchronized Counts counts() {
+        return new Counts(timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned);
+    }
+
+    public synchronized List<Address> pendingAddresses() {
+        List<Address> found = new ArrayList<>();
+        outboxes.all().forEach((address, outbox) -> {
+            if (outbox.size() > 0) {
+                found.add(address);
+            }
+        });
+        return found;
+    }
+
+    public synchronized List<Pending> pending() {
+        List<Pending> found = new ArrayList<>();
+        outboxes.all().forEach((address, outbox) -> {
+            if (outbox.size() > 0) {
+                found.add(new Pending(
+                        address, outbox.size(), outbox.bytes(), outbox.get(0), outbox.before(outbox.size())));
+            }
+        });
+        return found;
+    }
+
+    /** Returns null if the outbox has nothing after an id. A batch ends with the item that reaches {@code maxBytes}. */
+    public synchronized @Nullable Batch batchAfter(Address address, EffectId sent, long maxBytes) {
+        Outbox outbox = outboxes.all().get(address);
+        if (outbox == null) {
+            return null;
+        }
+        int first = outbox.placeAfter(sent);
+        List<Item> items = new ArrayList<>();
+        long bytes = 0;
+        for (int place = first; place < outbox.size() && bytes < maxBytes; place++) {
+            items.add(outbox.get(place));
+            bytes += outbox.get(place).bytes();
+        }
+        return items.isEmpty()
+                ? null
+                : new Batch(
+                        address,
+                        origin,
+                        outbox.before(first),
+                        first == 0 && outbox.acceptsGap(),
+                        marks.current(),
+                        items);
+    }
+
+    /** The recipients that have been resolved. */
+    public synchronized List<String> recipients() {
+        return List.copyOf(outboxes.recipients().keySet());
+    }
+
+    /** Null if the recipient is not resolved. */
+    public synchronized @Nullable Binding bindingOf(String recipient) {
+        return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
+    }
+
+    public synchronized boolean hasPendingMessages(String recipient) {
+        return outboxes.hasPending(recipient);
+    }
+
+    public synchronized int countDueTimers(long nowMillis, int limit) {
+        return timers.countDue(nowMillis, limit);
+    }
+
+    /** Whether a key is kept, and has not expired. */
+    public synchronized boolean hasKey(String name, long nowMillis) {
+        Item key = keys.get(name);
+        return key != null && key.timeMillis() > nowMillis;
+    }
+
+    /** How far this group has got with the messages of a sender. */
+    public synchronized Receipt receiptFor(long sender) {
+        return new Receipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
+    }
+
+    public synchronized long mark() {
+        return marks.current();
+    }
+
+    /** See {@link Marks#lastIndexBefore}. */
+    public synchronized OptionalLong lastIndexBefore(long mark) {
+        return marks.lastIndexBefore(mark);
+    }
+
+    /** Copies references, but no effects. Applier thread only. */
+    StateMachine.PinnedState pin() {
+        Origin pinnedOrigin = origin;
+        long mark = marks.current();
+        long returnedCount = returned;
+        Map<Long, EffectId> senders = new TreeMap<>(received);
+        Map<String, Binding> bindings = new TreeMap<>(outboxes.bindings);
+        List<Section> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
+        return target -> {
+            DataOutputStream out = Pieces.writeTo(target);
+            out.writeByte(bindings.isEmpty() ? FIRST_VERSION : VERSION);
+            pinnedOrigin.write(out);
+            out.writeLong(mark);
+            out.writeLong(returnedCount);
+            out.writeInt(senders.size());
+            for (Map.Entry<Long, EffectId> sender : senders.entrySet()) {
+                out.writeLong(sender.getKey());
+                Item.writeId(sender.getValue(), out);
+            }
+            for (Section section : sections) {
+                section.write(out);
+            }
+            if (!bindings.isEmpty()) {
+                out.writeInt(bindings.size());
+                for (Map.Entry<String, Binding> bound : bindings.entrySet()) {
+                    out.writeUTF(bound.getKey());
+                    out.writeLong(bound.getValue().cluster());
+                    out.writeLong(bound.getValue().group());
+                    out.writeLong(bound.getValue().senderCluster());
+                }
+            }
+            out.close();
+        };
+    }
+
+    /** Frees the heap before a snapshot is read. */
+    synchronized void clear() {
+        outboxes = new Outboxes();
+        timers = new Schedule();
+        keys = new Schedule();
+        received.clear();
+    }
+
+    /** Reads without the lock, since the node's loop takes that for the status. */
+    void restore(InputStream source) throws IOException {
+        DataInputStream in = Pieces.readFrom(source);
+        int version = in.readUnsignedByte();
+        if (version != FIRST_VERSION && version != VERSION) {
+            throw new IOException(
+                    "the snapshot's effects have version " + version + ", which is not known here, update this node");
+        }
+        EffectState read = new EffectState();
+        read.origin = Origin.read(in);
+        read.marks = new Marks(in.readLong());
+        read.returned = in.readLong();
+        for (int left = in.readInt(); left > 0; left--) {
+            read.received.put(in.readLong(), Item.readId(in));
+        }
+        read.outboxes.read(in);
+        read.timers.read(in);
+        read.keys.read(in);
+        for (int left = version == VERSION ? in.readInt() : 0; left > 0; left--) {
+            read.outboxes.bindings.put(in.readUTF(), new Binding(in.readLong(), in.readLong(), in.readLong()));
+        }
+        if (in.read() >= 0) {
+            throw new IOException("bytes follow the end of the snapshot's effects");
+        }
+        adopt(read);
+    }
+
+    private synchronized void adopt(EffectState read) {
+        outboxes = read.outboxes;
+        timers = read.timers;
+        keys = read.keys;
+        marks = read.marks;
+        received.putAll(read.received);
+        returned = read.returned;
+        origin = read.origin;
+        used = true;
+    }
+}

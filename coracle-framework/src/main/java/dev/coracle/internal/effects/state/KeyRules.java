@@ -1,0 +1,125 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.Sessions;
+import dev.coracle.node.Failure;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** Applies a command once for its key, and keeps its outcome until the key expires. Applier thread only. */
+final class KeyRules<R extends @Nullable Object> {
+    /** How many expired keys one entry removes, so that none takes long. */
+    private static final int MAX_REMOVALS = 16;
+
+    // The payload of a key is the checksum and the length of its command, one of these bytes, and the result or the
+    // reason.
+    private static final byte RESULT = 0;
+    private static final byte NULL_RESULT = 1;
+    private static final byte REFUSED = 2;
+    private static final byte RESULT_GONE = 3;
+    private static final int HEAD_BYTES = Long.BYTES + 1;
+
+    private final EffectState state;
+    private final Function<R, byte[]> encodeResult;
+
+    KeyRules(EffectState state, Codec<R> results) {
+        this.state = state;
+        this.encodeResult = results::encode;
+    }
+
+    Sessions.Outcome apply(EntryInfo entry, long term, EffectEntry.Keyed keyed, EffectHandler.Commands<R> commands) {
+        long nowMillis = EffectRules.millisOf(entry);
+        String name = Item.nameOf(keyed.key());
+        long fingerprint = fingerprint(keyed.command());
+        Item known = state.keys.get(name);
+        if (known != null && known.timeMillis() > nowMillis) {
+            return repeat(known, fingerprint);
+        }
+        Sessions.Outcome outcome;
+        byte[] payload;
+        try {
+            R result = commands.apply(entry, keyed.command());
+            outcome = new Sessions.Outcome.Applied(result);
+            payload = payloadOf(entry, fingerprint, result);
+        } catch (CommandRefusedException e) {
+            outcome = new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+            payload = payload(
+                    fingerprint, REFUSED, Message.shortened(e.getMessage()).getBytes(StandardCharsets.UTF_8));
+        }
+        keep(new Item(new EffectId(term, entry.index(), 0), keyed.expiryMillis(), name, payload), nowMillis);
+        return outcome;
+    }
+
+    private void keep(Item key, long nowMillis) {
+        synchronized (state) {
+            int removed = 0;
+            while (removed < MAX_REMOVALS && state.keys.takeDue(nowMillis) != null) {
+                removed++;
+            }
+            state.keys.put(key);
+            state.used = true;
+        }
+    }
+
+    private byte[] payloadOf(EntryInfo entry, long fingerprint, R result) {
+        if (result == null) {
+            return payload(fingerprint, NULL_RESULT, new byte[0]);
+        }
+        try {
+            byte[] bytes = ApplicationCode.call(encodeResult, result);
+            if (bytes.length <= Sessions.MAX_RESULT_BYTES) {
+                return payload(fingerprint, RESULT, bytes);
+            }
+        } catch (ApplicationCode.FailedException e) {
+            e.log("the result of entry " + entry.index() + " cannot be encoded; its command is applied");
+        }
+        return payload(fingerprint, RESULT_GONE, new byte[0]);
+    }
+
+    private static byte[] payload(long fingerprint, byte kind, byte[] rest) {
+        return ByteBuffer.allocate(HEAD_BYTES + rest.length)
+                .putLong(fingerprint)
+                .put(kind)
+                .put(rest)
+                .array();
+    }
+
+    private static Sessions.Outcome repeat(Item key, long fingerprint) {
+        byte[] payload = key.payload();
+        long index = key.id().index();
+        if (ByteBuffer.wrap(payload).getLong() != fingerprint) {
+            return new Sessions.Outcome.Refused(
+                    Failure.Kind.REFUSED_CONFIG,
+                    "key: it was already used by another command, at entry " + index
+                            + "; give each command a key of its own");
+        }
+        byte[] rest = Arrays.copyOfRange(payload, HEAD_BYTES, payload.length);
+        return switch (payload[Long.BYTES]) {
+            case RESULT -> new Sessions.Outcome.Cached(rest);
+            case NULL_RESULT -> new Sessions.Outcome.Applied(null);
+            case REFUSED ->
+                new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, new String(rest, StandardCharsets.UTF_8));
+            default ->
+                new Sessions.Outcome.Refused(
+                        Failure.Kind.RESULT_GONE,
+                        "the command was applied, once, at " + index
+                                + "; its result could not be encoded, or has more than the " + Sessions.MAX_RESULT_BYTES
+                                + " bytes that are kept");
+        };
+    }
+
+    private static long fingerprint(byte[] command) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(command);
+        return checksum.getValue() << Integer.SIZE | command.length;
+    }
+}

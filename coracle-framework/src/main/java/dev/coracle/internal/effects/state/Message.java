@@ -1,0 +1,82 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.Returned;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The payload of an {@link Item} that goes to another group.
+ *
+ * @param keyHash chooses the shard; -1 without a key
+ * @param version the application version that the command needs
+ * @param type the type that the recipient must have; empty for a return, which any type takes
+ * @param body the command, or the content of a return; must not be changed
+ */
+@SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
+public record Message(long keyHash, int version, String type, byte[] body) {
+    /** The most that an entry adds to a message's command: names, ids, and the reason of a refusal. */
+    public static final int OVERHEAD_BYTES = 4 << 10;
+
+    private static final int MAX_REASON_CHARS = 800;
+
+    /** The return of a command, for the shard with a number. */
+    static Message returnOf(byte[] command, String recipient, String reason, long shard) {
+        byte[] body = new ByteWriter()
+                .text(recipient)
+                .text(shortened(reason))
+                .rest(command)
+                .toByteArray();
+        return new Message(shard, 0, "", body);
+    }
+
+    public static String shortened(String reason) {
+        return reason.length() <= MAX_REASON_CHARS ? reason : reason.substring(0, MAX_REASON_CHARS) + "...";
+    }
+
+    public boolean isReturn() {
+        return type.isEmpty();
+    }
+
+    Returned returned() throws MalformedException {
+        ByteReader in = new ByteReader(body);
+        return new Returned(in.text("recipient"), in.text("reason"), in.rest());
+    }
+
+    byte[] encode() {
+        return new ByteWriter()
+                .int64(keyHash)
+                .int32(version)
+                .text(type)
+                .rest(body)
+                .toByteArray();
+    }
+
+    public static Message decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        Message message = new Message(in.int64("keyHash"), in.int32("version"), in.text("type"), in.rest());
+        if (message.isReturn()) {
+            var unused = message.returned();
+        }
+        return message;
+    }
+
+    /** The {@link #keyHash} of an encoded message. */
+    static long keyHashOf(byte[] encoded) {
+        return ByteBuffer.wrap(encoded).getLong();
+    }
+
+    /** The {@link #version} of an encoded message. */
+    public static int versionOf(byte[] encoded) {
+        return ByteBuffer.wrap(encoded).getInt(Long.BYTES);
+    }
+
+    /** The {@link #type} of an encoded message. */
+    public static String typeOf(byte[] encoded) {
+        int offset = Long.BYTES + 2 * Integer.BYTES;
+        return new String(
+                encoded, offset, ByteBuffer.wrap(encoded).getInt(offset - Integer.BYTES), StandardCharsets.UTF_8);
+    }
+}

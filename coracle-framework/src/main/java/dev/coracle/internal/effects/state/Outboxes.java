@@ -1,0 +1,182 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.catalogue.GroupNames;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** The pending events and messages of a group. Not thread-safe. */
+final class Outboxes {
+    /** A group's outbox stays when it is empty, since the next message names the last one. */
+    private final NavigableMap<Address, Outbox> outboxes = new TreeMap<>();
+
+    /** The number of shards of each resolved recipient; 0 for a single group. */
+    private final NavigableMap<String, Integer> shards = new TreeMap<>();
+
+    /** Invariant: only resolved recipients have one. */
+    final NavigableMap<String, Binding> bindings = new TreeMap<>();
+
+    /** Invariant: the sum over all outboxes. */
+    private long bytes;
+
+    long bytes() {
+        return bytes;
+    }
+
+    NavigableMap<Address, Outbox> all() {
+        return outboxes;
+    }
+
+    /** Where the messages to a recipient wait. One for a set that has no key goes to the first shard, which returns it. */
+    Address addressOf(String recipient, long keyHash) {
+        Integer count = shards.get(recipient);
+        if (count == null) {
+            return new Address(Address.Kind.UNRESOLVED, recipient);
+        }
+        return Address.ofGroup(
+                count == 0 ? recipient : GroupNames.shard(recipient, (int) (Math.max(0, keyHash) % count)));
+    }
+
+    long size(Address address) {
+        Outbox outbox = outboxes.get(address);
+        return outbox == null ? 0 : outbox.size();
+    }
+
+    /** The pending messages to one shard, or without a key to all shards of a recipient. */
+    long backlog(String recipient, long keyHash) {
+        int count = shards.getOrDefault(recipient, 0);
+        return keyHash >= 0 || count == 0
+                ? size(addressOf(recipient, keyHash))
+                : LongStream.range(0, count)
+                        .map(shard -> size(addressOf(recipient, shard)))
+                        .sum();
+    }
+
+    void add(Address address, Item item) {
+        outboxes.computeIfAbsent(address, absent -> new Outbox()).add(item);
+        bytes += item.bytes();
+    }
+
+    void acknowledge(Address address, EffectId id) {
+        Outbox outbox = outboxes.get(address);
+        if (outbox != null) {
+            bytes -= outbox.bytes();
+            outbox.acknowledge(id);
+            bytes += outbox.bytes();
+            if (outbox.size() == 0 && address.kind() == Address.Kind.TOPIC) {
+                outboxes.remove(address);
+            }
+        }
+    }
+
+    /** Records a recipient's number of shards, unless it is known, and distributes the messages that have waited for it. */
+    void resolve(String recipient, int count) {
+        shards.putIfAbsent(recipient, count);
+        Outbox waiting = outboxes.remove(new Address(Address.Kind.UNRESOLVED, recipient));
+        for (int place = 0; waiting != null && place < waiting.size(); place++) {
+            Item item = waiting.get(place);
+            bytes -= item.bytes();
+            add(addressOf(recipient, Message.keyHashOf(item.payload())), item);
+        }
+    }
+
+    /** The resolved recipients, each with its number of shards. */
+    Map<String, Integer> recipients() {
+        return shards;
+    }
+
+    Binding bindingOf(String recipient) {
+        return bindings.getOrDefault(recipient, Binding.NONE);
+    }
+
+    void bind(String recipient, Binding binding) {
+        Binding known = bindingOf(recipient);
+        if (known.cluster() != binding.cluster() || known.group() <= binding.group()) {
+            bindings.put(recipient, binding);
+        }
+    }
+
+    /** Removes and returns the messages that an {@link EffectEntry.Abandon} covers. */
+    List<Item> abandon(String recipient, Binding expected, EffectId last) {
+        List<Item> removed = new ArrayList<>();
+        if (!bindingOf(recipient).equals(expected)) {
+            return removed;
+        }
+        bindings.remove(recipient);
+        Integer count = shards.remove(recipient);
+        for (Address address : addressesOf(recipient, count)) {
+            Outbox outbox = outboxes.remove(address);
+            for (int place = 0; outbox != null && place < outbox.size(); place++) {
+                Item item = outbox.get(place);
+                bytes -= item.bytes();
+                if (count == null && item.id().isAfter(last)) {
+                    add(address, item);
+                } else {
+                    removed.add(item);
+                }
+            }
+        }
+        return removed;
+    }
+
+    boolean hasPending(String recipient) {
+        return addressesOf(recipient, shards.get(recipient)).stream().anyMatch(address -> size(address) > 0);
+    }
+
+    private static List<Address> addressesOf(String recipient, @Nullable Integer count) {
+        return count == null
+                ? List.of(new Address(Address.Kind.UNRESOLVED, recipient))
+                : GroupNames.ofSet(recipient, count).stream()
+                        .map(Address::ofGroup)
+                        .toList();
+    }
+
+    void dropMessages() {
+        bindings.clear();
+        outboxes.keySet().removeIf(address -> address.kind() != Address.Kind.TOPIC);
+        shards.clear();
+        bytes = outboxes.values().stream().mapToLong(Outbox::bytes).sum();
+    }
+
+    Section pin() {
+        Map<String, Integer> counts = new TreeMap<>(shards);
+        Map<Address, Section> pinned = new TreeMap<>();
+        outboxes.forEach((address, outbox) -> pinned.put(address, outbox.pin()));
+        return out -> {
+            out.writeInt(counts.size());
+            for (Map.Entry<String, Integer> recipient : counts.entrySet()) {
+                out.writeUTF(recipient.getKey());
+                out.writeInt(recipient.getValue());
+            }
+            out.writeInt(pinned.size());
+            for (Map.Entry<Address, Section> outbox : pinned.entrySet()) {
+                out.writeByte(outbox.getKey().kind().number());
+                out.writeUTF(outbox.getKey().name());
+                outbox.getValue().write(out);
+            }
+        };
+    }
+
+    void read(DataInputStream in) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            shards.put(in.readUTF(), in.readInt());
+        }
+        for (int left = in.readInt(); left > 0; left--) {
+            Address.Kind kind = Address.Kind.of(in.readUnsignedByte());
+            if (kind == null) {
+                throw new IOException("the snapshot has a kind of effect that is not known here, update this node");
+            }
+            Address address = new Address(kind, in.readUTF());
+            Outbox outbox = Outbox.read(in);
+            outboxes.put(address, outbox);
+            bytes += outbox.bytes();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package dev.coracle.internal.effects.state;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Named items in the order of their times: the timers, or the keys. Not thread-safe. */
+final class Schedule {
+    /** An item, and where it is in {@link #inOrderOfIds}. */
+    private static final class Slot implements Comparable<Slot> {
+        final Item item;
+        int place;
+
+        Slot(Item item, int place) {
+            this.item = item;
+            this.place = place;
+        }
+
+        @Override
+        public int compareTo(Slot other) {
+            int byTime = Long.compare(item.timeMillis(), other.item.timeMillis());
+            return byTime != 0 ? byTime : Integer.compare(place, other.place);
+        }
+    }
+
+    private final Map<String, Slot> byName = new HashMap<>();
+    private final NavigableSet<Slot> byTime = new TreeSet<>();
+
+    /** Has null for removed items. A snapshot copies this list at the speed of memory, and need not walk through the others. */
+    private final ArrayList<@Nullable Slot> inOrderOfIds = new ArrayList<>();
+
+    private long bytes;
+
+    int size() {
+        return byName.size();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    @Nullable
+    Item get(String name) {
+        Slot slot = byName.get(name);
+        return slot == null ? null : slot.item;
+    }
+
+    /** The time of the first item; {@link Long#MAX_VALUE} without one. */
+    long firstMillis() {
+        return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().item.timeMillis();
+    }
+
+    int countDue(long nowMillis, int limit) {
+        int count = 0;
+        for (Slot slot : byTime) {
+            if (count == limit || slot.item.timeMillis() > nowMillis) {
+                break;
+            }
+            count++;
+        }
+        return count;
+    }
+
+    /** Adds an item that is newer than all others. It replaces one of the same name. */
+    void put(Item item) {
+        remove(item.name());
+        Slot slot = new Slot(item, inOrderOfIds.size());
+        inOrderOfIds.add(slot);
+        byName.put(item.name(), slot);
+        byTime.add(slot);
+        bytes += item.bytes();
+    }
+
+    /** Removes and returns the first item if its time has come. */
+    @Nullable
+    Item takeDue(long nowMillis) {
+        Item first = byTime.isEmpty() ? null : byTime.first().item;
+        if (first == null || first.timeMillis() > nowMillis) {
+            return null;
+        }
+        remove(first.name());
+        return first;
+    }
+
+    void remove(String name) {
+        Slot slot = byName.remove(name);
+        if (slot != null) {
+            byTime.remove(slot);
+            inOrderOfIds.set(slot.place, null);
+            bytes -= slot.item.bytes();
+            if (inOrderOfIds.size() > 2 * byName.size() + 16) {
+                closeGaps();
+            }
+        }
+    }
+
+    /** Keeps the order of the places, and so that of {@link #byTime}. */
+    private void closeGaps() {
+        inOrderOfIds.removeIf(Objects::isNull);
+        inOrderOfIds.trimToSize();
+        for (int place = 0; place < inOrderOfIds.size(); place++) {
+            Objects.requireNonNull(inOrderOfIds.get(place)).place = place;
+        }
+    }
+
+    Section pin() {
+        int count = size();
+        List<@Nullable Slot> pinned = new ArrayList<>(inOrderOfIds);
+        return out -> {
+            out.writeInt(count);
+            for (Slot slot : pinned) {
+                if (slot != null) {
+                    slot.item.write(out);
+                }
+            }
+        };
+    }
+
+    void read(DataInputStream in) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            put(Item.read(in));
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.settings.TypeSettings;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a host's application has declared, in its order.
+ *
+ * @param types those for groups that are created at run time
+ */
+public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types) {
+    public static final Declarations NONE = new Declarations(List.of(), List.of());
+
+    /**
+     * One group, or one set of shards.
+     *
+     * @param shards their number; 0 for a single group
+     */
+    public record Declared(String name, TypeSettings<?, ?, ?> type, int shards) {
+        public List<String> groupNames() {
+            return GroupNames.ofSet(name, shards);
+        }
+    }
+
+    public Declarations withGroup(String name, TypeSettings<?, ?, ?> type) {
+        return with("group", new Declared(name, type, 0));
+    }
+
+    public Declarations withShards(String name, TypeSettings<?, ?, ?> type, int count) {
+        if (count < 1 || count > CatalogueState.MAX_GROUPS) {
+            throw new IllegalArgumentException("shards: the count " + count + " of \"" + name + "\" must be from 1 to "
+                    + CatalogueState.MAX_GROUPS);
+        }
+        return with("shards", new Declared(name, type, count));
+    }
+
+    public Declarations withType(TypeSettings<?, ?, ?> type) {
+        return new Declarations(
+                all,
+                Stream.<TypeSettings<?, ?, ?>>concat(types.stream(), Stream.of(type))
+                        .toList());
+    }
+
+    private Declarations with(String field, Declared added) {
+        GroupNames.require(field, added.name());
+        if (named(added.name()) != null) {
+            throw new IllegalArgumentException(field + ": \"" + added.name() + "\" is declared twice");
+        }
+        List<Declared> more = Stream.concat(all.stream(), Stream.of(added)).toList();
+        int groups = count(more.stream());
+        int onEveryHost = count(more.stream().filter(each -> each.type().template().replicas == 0));
+        if (onEveryHost > CatalogueState.MAX_REPLICAS) {
+            throw new IllegalArgumentException(
+                    field + ": \"" + added.name() + "\" makes " + onEveryHost + " groups, and a host runs at most "
+                            + CatalogueState.MAX_REPLICAS + "; give their types a number of replicas");
+        }
+        if (groups > CatalogueState.MAX_GROUPS) {
+            throw new IllegalArgumentException(field + ": \"" + added.name() + "\" makes " + groups
+                    + " groups, and a cluster has at most " + CatalogueState.MAX_GROUPS);
+        }
+        return new Declarations(more, types);
+    }
+
+    private static int count(Stream<Declared> declarations) {
+        return declarations.mapToInt(each -> Math.max(1, each.shards())).sum();
+    }
+
+    /** The declaration of a group or of a set of shards; null if there is none. */
+    public @Nullable Declared named(String name) {
+        for (Declared each : all) {
+            if (each.name().equals(name)) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** Lists the names for an error, such as {@code [orders, carts/0 to carts/63]}. */
+    @Override
+    public String toString() {
+        return all.stream()
+                .map(each -> each.shards() == 0
+                        ? each.name()
+                        : GroupNames.shard(each.name(), 0) + " to " + GroupNames.shard(each.name(), each.shards() - 1))
+                .toList()
+                .toString();
+    }
+}

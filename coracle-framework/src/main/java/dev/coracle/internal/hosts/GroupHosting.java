@@ -1,0 +1,295 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.CutSender;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.hosts.replicas.GroupReports;
+import dev.coracle.internal.hosts.replicas.HostFiles;
+import dev.coracle.internal.hosts.replicas.HostHealth;
+import dev.coracle.internal.hosts.replicas.OwnProfile;
+import dev.coracle.internal.hosts.replicas.ReplicaFactory;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.hosts.root.RootRules;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.Stores;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.process.Hosting;
+import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.HostedGroups;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.SharedLogOptions;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Assembles what a host has beside its root group: the pools, the shared log and the replicas. Stops them in order. */
+final class GroupHosting implements Hosting {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final Settings<?, ?, ?> settings;
+    private final World world;
+    private final DeclaredGroups declared;
+    private final Catalogue catalogue;
+    private final HostBudgets budgets;
+    private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
+    private final HostStorage storage;
+    private final World.Pools pools;
+
+    /** Completes when the replicas follow the catalogue. */
+    private final CompletableFuture<Done> following = new CompletableFuture<>();
+
+    /** Null until the root group is assembled. */
+    private volatile @Nullable Parts parts;
+
+    /**
+     * What is assembled with the root group.
+     *
+     * @param joins whether the host was not a member when it started
+     */
+    record Parts(
+            GroupEngine<?, ?, ?> root,
+            MemberResources resources,
+            Endpoint network,
+            Placement placement,
+            ReplicaSet replicas,
+            GroupReports reports,
+            HostHealth health,
+            OwnProfile profile,
+            BackupSender backups,
+            CutSender cuts,
+            GroupAdmin admin,
+            boolean joins) {}
+
+    GroupHosting(
+            Settings<?, ?, ?> settings,
+            World world,
+            DeclaredGroups declared,
+            Catalogue catalogue,
+            HostBudgets budgets,
+            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
+        this.settings = settings;
+        this.world = world;
+        this.declared = declared;
+        this.catalogue = catalogue;
+        this.budgets = budgets;
+        this.onReplicaStarted = onReplicaStarted;
+        Path path = Objects.requireNonNull(settings.dataDirectory);
+        WalOptions journal = WalOptions.DEFAULTS
+                .withSegmentBytes(settings.segmentBytes)
+                .withObserver(settings.storageObserver, world.clock());
+        pools = world.threads().share(String.valueOf(path.getFileName()), world.clock(), this::onPoolFailure);
+        storage = new HostStorage(
+                world.disk(),
+                path,
+                SharedLogOptions.of(journal, world.threads().heap().maxBytes()),
+                pools.diskHelpers());
+    }
+
+    /** The log's housekeeping may be the first to report a failed journal, and has to wrap the checked exception. */
+    private void onPoolFailure(Throwable thrown) {
+        Throwable cause =
+                thrown instanceof IllegalStateException && thrown.getCause() instanceof StorageException failed
+                        ? failed
+                        : thrown;
+        parts().resources().lifecycle.fail(cause);
+    }
+
+    /** The world with the root group's threads. */
+    World rootWorld() {
+        return new World(world.clock(), world.disk(), world.random(), pools.forGroup("root", true), world.networks());
+    }
+
+    Parts parts() {
+        return Objects.requireNonNull(parts);
+    }
+
+    CompletableFuture<Done> following() {
+        return following;
+    }
+
+    @Override
+    public Stores rootStores(StateMachine<?, ?> machine) {
+        return Stores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
+            LogStore log = storage.openLog(HostStorage.ROOT);
+            pools.start(log, parts().network().get()::flush);
+            return log;
+        });
+    }
+
+    @Override
+    public LeaderRules leaderRules() {
+        return new RootRules(catalogue);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The root group runs the catalogue.
+    public void assemble(
+            GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, Endpoint network)
+            throws StartException, StorageException {
+        HostFiles files =
+                new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
+        OwnProfile profile = new OwnProfile(
+                root.node().id(),
+                settings.zone,
+                settings.leaderZone,
+                declared.replicas(),
+                declared.entries(),
+                () -> parts().replicas().own(),
+                files,
+                world.threads());
+        Map<String, Integer> wishes = new TreeMap<>(declared.replicas());
+        wishes.values().removeIf(count -> count == 0);
+        Placement placement = new Placement(
+                catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources, wishes, profile::get);
+        ReplicaFactory factory = new ReplicaFactory(
+                settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
+        ReplicaSet replicas =
+                new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
+        GroupReports reports = new GroupReports(resources.timer, world.clock());
+        HostHealth health = new HostHealth(
+                root.node().id(),
+                catalogue::state,
+                root.context().storage()::awaitsVote,
+                placement,
+                replicas,
+                reports,
+                resources.timing,
+                settings.startTimeoutNanos());
+        ClusterFile file = directory.member();
+        parts = new Parts(
+                root,
+                resources,
+                network,
+                placement,
+                replicas,
+                reports,
+                health,
+                profile,
+                new BackupSender(root.backups(), world.clock(), resources.backupWorker),
+                new CutSender(replicas::cutSource, resources.timing, resources.backupWorker),
+                GroupAdmin.of(
+                        root.node().id(),
+                        placement.editor(),
+                        replicas,
+                        declared,
+                        files,
+                        resources.backupWorker,
+                        root.context().contacts(),
+                        root.context().caller(),
+                        root.context().random().nextLong()),
+                file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
+    }
+
+    @Override
+    public CallHandler calls(CallHandler root) {
+        Parts host = parts();
+        CallHandler others = new HostCalls(
+                root,
+                catalogue::state,
+                host.root().node(),
+                host.root().view(),
+                host.replicas(),
+                host.reports(),
+                host.placement(),
+                world.clock());
+        return new GroupBackups(
+                new PlacementCalls(
+                        new AdminCalls(others, host.root().node().id(), host.admin(), world.clock()),
+                        host.placement().mover(),
+                        host.profile()),
+                host.root().node(),
+                catalogue,
+                host.replicas(),
+                host.backups(),
+                host.cuts(),
+                world.clock());
+    }
+
+    @Override
+    public void onMembership(Membership current) {
+        catalogue.follow(current.configuration());
+    }
+
+    @Override
+    public void onNodeStarted() {
+        parts().placement().start(this::follow);
+        parts().health().watchStart(parts().root().status(), parts().resources().worker);
+    }
+
+    /** No replica and no client acts on a state that contradicts a declaration: keys would reach the wrong shards. */
+    private void follow(CatalogueState state) {
+        Lifecycle lifecycle = parts().resources().lifecycle;
+        String conflict = declared.conflict(state);
+        if (conflict != null) {
+            lifecycle.stop(new StopReason(
+                    StopReason.Kind.FAILED, conflict, new StartException(StartException.Kind.CONTRADICTION, conflict)));
+            return;
+        }
+        try {
+            parts().replicas().follow(state);
+            following.complete(Done.DONE);
+        } catch (StorageException e) {
+            lifecycle.fail(e);
+        }
+    }
+
+    @Override
+    public HostedGroups groups() {
+        return parts().health();
+    }
+
+    @Override
+    public void stopGroups() {
+        try {
+            StopReason reason =
+                    Objects.requireNonNull(parts().resources().lifecycle.stopReason());
+            Waits.uninterruptibly(
+                    world.threads(),
+                    parts().replicas()
+                            .close(new StopReason(
+                                    StopReason.Kind.CLOSED, "its host has stopped: " + reason.text(), reason.cause())));
+        } finally {
+            parts().backups().close();
+            parts().cuts().close();
+            pools.close();
+        }
+    }
+
+    @Override
+    public void closeFiles() {
+        pools.close();
+        try {
+            storage.close();
+        } catch (StorageException e) {
+            LOG.warn("while stopping: {}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Refusal;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.hosts.replicas.GroupReports;
+import dev.coracle.internal.hosts.replicas.ReplicaSample;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.Receiver;
+import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.node.Clock;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Answers the calls of a {@code HostClient} to a host's root group, and passes the other calls on. Thread-safe. */
+final class HostCalls implements CallHandler {
+    /** How long the groups that exist wait for the proof that other names in the same request do not. */
+    private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long MAX_BALANCE_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /** How long a status waits for the node of a replica. */
+    private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final CallHandler next;
+    private final Supplier<CatalogueState> catalogue;
+    private final NodeSlot root;
+    private final MemberView hosts;
+    private final ReplicaSet replicas;
+    private final GroupReports reports;
+    private final Placement placement;
+    private final Clock clock;
+
+    /** @param next the root group's handler */
+    HostCalls(
+            CallHandler next,
+            Supplier<CatalogueState> catalogue,
+            NodeSlot root,
+            MemberView hosts,
+            ReplicaSet replicas,
+            GroupReports reports,
+            Placement placement,
+            Clock clock) {
+        this.next = next;
+        this.catalogue = catalogue;
+        this.root = root;
+        this.hosts = hosts;
+        this.replicas = replicas;
+        this.reports = reports;
+        this.placement = placement;
+        this.clock = clock;
+    }
+
+    @Override
+    public long reservedRequestBytes() {
+        return next.reservedRequestBytes();
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return next.isEssential(kind);
+    }
+
+    @Override
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        if (from == 0 && reachesStateMachine(kind)) {
+            responder.refuse("this is a RaftHost, and the request names none of its groups. Use a HostClient");
+            return;
+        }
+        try {
+            switch (kind) {
+                case CallKind.LOCATE -> locate(GroupLocations.readRequest(new ByteReader(request)), responder);
+                case CallKind.HOST_STATUS -> status(responder);
+                case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request), responder);
+                case CallKind.RESTART_REPLICA -> restart(new ByteReader(request), responder);
+                default -> next.handle(from, kind, request, responder);
+            }
+        } catch (MalformedException e) {
+            responder.refuse(Refusal.UNREADABLE_CALL.words(kind) + e.getMessage());
+        }
+    }
+
+    /** Only hosts may send these to the catalogue, whose commands create and drop replicas. */
+    private static boolean reachesStateMachine(int kind) {
+        return switch (kind) {
+            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.PROPOSE_WITH_KEY, CallKind.QUERY -> true;
+            case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> true;
+            default -> false;
+        };
+    }
+
+    private void locate(List<String> names, Responder responder) {
+        List<GroupLocations.Location> found = find(names);
+        RaftNode node = root.get();
+        // A group that was created at run time may have been deleted since, and its name been used again.
+        if (node == null
+                || (found.size() == names.size()
+                        && found.stream().noneMatch(each -> each.row().created()))) {
+            responder.answer(new GroupLocations(found, false).encode());
+            return;
+        }
+        // This host's catalogue may be behind.
+        node.read(
+                clock.nanoTime() + CONFIRM_NANOS,
+                Replies.of(
+                        index -> responder.answer(confirmed(names).encode()),
+                        failure -> responder.answer(new GroupLocations(found, false).encode())));
+    }
+
+    private GroupLocations confirmed(List<String> names) {
+        // In this order, since a group may be recorded between the two steps.
+        boolean complete = names.stream().noneMatch(this::awaitsRecord);
+        return new GroupLocations(find(names), complete);
+    }
+
+    /** Whether this host has declared a group that the catalogue does not have yet. */
+    private boolean awaitsRecord(String name) {
+        CatalogueState state = catalogue.get();
+        ReplicaSlot slot = replicas.slot(name);
+        return slot != null
+                && slot.row() == null
+                && state.group(name) == null
+                && !state.deletions().declared().contains(GroupNames.setOf(name));
+    }
+
+    private List<GroupLocations.Location> find(List<String> names) {
+        CatalogueState state = catalogue.get();
+        List<GroupLocations.Location> found = new ArrayList<>();
+        for (String name : names) {
+            GroupRow row = state.group(name);
+            if (row != null) {
+                int shards = state.shards().getOrDefault(name.substring(0, Math.max(0, name.indexOf('/'))), 0);
+                found.add(new GroupLocations.Location(row, leaderHost(name), shards));
+            }
+        }
+        return found;
+    }
+
+    private long leaderHost(String group) {
+        ReplicaSlot slot = replicas.slot(group);
+        GroupEngine<?, ?, ?> running = slot == null ? null : slot.running();
+        return running == null ? 0 : ReplicaRow.hostOf(running.node().leader());
+    }
+
+    private void status(Responder responder) {
+        var unused = reports.ask(replicas.own(), clock.nanoTime() + STATUS_NANOS)
+                .thenAccept(samples -> {
+                    List<ReplicaReport> all =
+                            samples.stream().map(ReplicaSample::report).toList();
+                    responder.answer(HostStatusCall.encode(
+                            HostStatusCall.Content.of(root.id(), hosts.members(), all, catalogue.get())));
+                });
+    }
+
+    private void restart(ByteReader request, Responder responder) throws MalformedException {
+        ReplicaSlot slot = replicas.slot(request.text("group"));
+        if (!Receiver.accepts(request, root.id(), responder)) {
+            return;
+        }
+        if (slot == null) {
+            responder.refuse(Ids.nameOf(root.id()) + " knows no group of that name");
+        } else {
+            var unused = slot.restart()
+                    .thenAccept(
+                            problem -> problem.ifPresentOrElse(responder::refuse, () -> responder.answer(new byte[0])));
+        }
+    }
+
+    private void balanceLeaders(ByteReader request, Responder responder) throws MalformedException {
+        long leftNanos = request.int64("leftNanos");
+        ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
+        long deadlineNanos = clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS);
+        Reply<Integer> reply = PlacementCalls.answering(
+                responder, moved -> new ByteWriter().int32(moved).toByteArray());
+        if (request.hasMore() && request.bool("ownOnly")) {
+            placement.balanceOwnLeaders(deadlineNanos, reply);
+        } else {
+            placement.balanceLeaders(deadlineNanos, reply);
+        }
+    }
+}

@@ -1,0 +1,296 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
+import dev.coracle.StartException;
+import dev.coracle.StopCheck;
+import dev.coracle.World;
+import dev.coracle.internal.application.GuardedObserver;
+import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.CutSender;
+import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.hosts.replicas.GroupReports;
+import dev.coracle.internal.hosts.replicas.ReplicaSample;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.process.HostEngine;
+import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.StopSurvey;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.shared.HostStorage;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Starts a host with its groups, and serves the requests that concern more than one of them. Thread-safe. */
+public final class RunningHost {
+    private final GroupEngine<?, ?, ?> root;
+    private final MemberResources resources;
+    private final Placement placement;
+    private final ReplicaSet replicas;
+    private final GroupReports reports;
+    private final CutSender cuts;
+    private final GroupAdmin admin;
+    private final World.Threads threads;
+
+    private RunningHost(GroupHosting.Parts parts, World.Threads threads) {
+        root = parts.root();
+        resources = parts.resources();
+        placement = parts.placement();
+        replicas = parts.replicas();
+        reports = parts.reports();
+        cuts = parts.cuts();
+        admin = parts.admin();
+        this.threads = threads;
+    }
+
+    /**
+     * Starts a host.
+     *
+     * @param settings those of the root group, with the skipped entries of all groups
+     * @param newReplica creates a replica's settings from its type and its group's name
+     * @param onReplicaStarted gets each replica whose node has begun to run
+     */
+    public static RunningHost start(
+            Settings<CatalogueCommand, String, Catalogue> settings,
+            Declarations declarations,
+            BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica,
+            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted,
+            World world)
+            throws StartException, StorageException {
+        DeclaredGroups declared = new DeclaredGroups(declarations, newReplica);
+        HostBudgets budgets = new HostBudgets(
+                world.threads().heap().maxBytes(),
+                settings.reservedRequestBytes,
+                world.random().nextLong());
+        settings.budgets = budgets.forGroup(HostStorage.ROOT);
+        Settings<CatalogueCommand, String, Catalogue> ofRoot = settings.copy();
+        ofRoot.skippedEntries = List.of();
+        if (ofRoot.storageObserver instanceof GuardedObserver observer) {
+            ofRoot.storageObserver = observer.forRootGroup();
+        }
+        GroupHosting hosting = new GroupHosting(settings, world, declared, settings.machine, budgets, onReplicaStarted);
+        RunningHost host = null;
+        boolean started = false;
+        try {
+            HostEngine.start(ofRoot, hosting.rootWorld(), hosting);
+            host = new RunningHost(hosting.parts(), world.threads());
+            host.startGroups(hosting, declared.entries(), settings.startTimeoutNanos());
+            started = true;
+            return host;
+        } catch (StartException e) {
+            // A contradiction in the catalogue stops the root group, which wraps it.
+            throw e.getCause() instanceof StartException contradiction ? contradiction : e;
+        } finally {
+            if (host == null) {
+                hosting.closeFiles();
+            } else if (!started) {
+                host.resources.close("it did not start");
+            }
+        }
+    }
+
+    /** Declares the groups, and waits for each step that does not depend on hosts that may be down. */
+    private void startGroups(GroupHosting hosting, List<Declaration> declarations, long timeoutNanos)
+            throws StartException, StorageException {
+        CompletableFuture<String> declared = placement.declare(declarations);
+        var unused = declared.thenAccept(result -> {
+            if (!result.equals(Catalogue.ACCEPTED) && !resources.lifecycle.hasStopped()) {
+                replicas.refuseMissing(result);
+            }
+        });
+        if (root.node().get() == null) {
+            // The other first hosts have not confirmed its id yet.
+            return;
+        }
+        await(hosting.following());
+        CompletableFuture<Done> late = after(timeoutNanos);
+        boolean joins = hosting.parts().joins();
+        if (joins || root.view().members().size() == 1) {
+            await(CompletableFuture.anyOf(declared, placement.declarationBlocked(), late));
+        }
+        String result = declared.exceptionally(stopped -> Catalogue.ACCEPTED).getNow(Catalogue.ACCEPTED);
+        if (!result.equals(Catalogue.ACCEPTED)) {
+            throw new StartException(StartException.Kind.CONTRADICTION, result);
+        }
+        await(CompletableFuture.anyOf(replicas.restored(), late));
+        if (joins) {
+            await(CompletableFuture.anyOf(replicas.promoted(), late));
+            await(CompletableFuture.anyOf(
+                    placement.replacedHostRemoved(), after(resources.timing.requestNanos()), late));
+        }
+    }
+
+    private void await(CompletableFuture<?> step) throws StartException, StorageException {
+        Waits.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
+        NodeStart.requireRunning(resources.lifecycle);
+    }
+
+    /** Completes after a delay, or earlier when the host stops. */
+    private CompletableFuture<Done> after(long delayNanos) {
+        CompletableFuture<Done> due = new CompletableFuture<>();
+        resources.timer.schedule(() -> due.complete(Done.DONE), delayNanos);
+        return due;
+    }
+
+    public GroupEngine<?, ?, ?> root() {
+        return root;
+    }
+
+    public ReplicaSet replicas() {
+        return replicas;
+    }
+
+    public GroupAdmin admin() {
+        return admin;
+    }
+
+    /** Runs a request that has the request timeout. */
+    public <T> CompletableFuture<T> request(BiConsumer<Long, Reply<T>> request) {
+        Promise<T> promise = root.requests().newPromise();
+        request.accept(resources.timing.requestDeadlineNanos(), root.requests().newRequest(promise, 0));
+        return promise;
+    }
+
+    /** Writes a backup of groups that may have sent each other messages. */
+    public void backupAtOneMoment(CatalogueState catalogue, HostBackup head, OutputStream out)
+            throws IOException, StorageException {
+        ConsistentBackup.Host own = request -> {
+            Promise<byte[]> promise = root.requests().newPromise();
+            cuts.handle(request, root.requests().newRequest(promise, 0));
+            return promise;
+        };
+        new ConsistentBackup(catalogue, List.of(own), null, cuts.newNumber()).write(head, out);
+    }
+
+    /** Starts a replica again, and replies once it has restored its snapshot. */
+    public void restart(ReplicaSlot slot, Reply<Done> reply) {
+        CompletableFuture<Optional<String>> outcome = slot.restart();
+        var unused = CompletableFuture.anyOf(outcome, after(root.settings().startTimeoutNanos()))
+                .thenRun(() -> {
+                    if (root.node().hasStopped()) {
+                        reply.failed(root.node().notRunning());
+                    } else if (outcome.isDone()) {
+                        outcome.join()
+                                .ifPresentOrElse(
+                                        reason -> reply.failed(Replies.refused(reason)), () -> reply.done(Done.DONE));
+                    } else {
+                        reply.failed(Replies.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
+                    }
+                });
+    }
+
+    /** Replies once each replica that has not stopped knows a leader. Looks ten times a tick. */
+    public void awaitLeaders(long deadlineNanos, Reply<Done> reply) {
+        Optional<String> missing = replicas.own().stream()
+                .map(GroupReports::whyLeaderless)
+                .filter(Objects::nonNull)
+                .findFirst();
+        long leftNanos = deadlineNanos - resources.timing.nanoTime();
+        if (root.node().hasStopped()) {
+            reply.failed(root.node().notRunning());
+        } else if (missing.isEmpty()) {
+            reply.done(Done.DONE);
+        } else if (leftNanos <= 0) {
+            String text = Stream.concat(missing.stream(), placement.warnings().stream())
+                    .collect(Collectors.joining("; "));
+            reply.failed(Replies.failure(Failure.Kind.NO_LEADER, text));
+        } else {
+            resources.timer.schedule(
+                    () -> awaitLeaders(deadlineNanos, reply),
+                    Math.min(leftNanos, Math.max(1, resources.timing.tickNanos() / 10)));
+        }
+    }
+
+    /** The status of some groups. Never fails, and works after the stop too. */
+    public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
+        Promise<T> promise = root.callbacks().newUnguardedPromise();
+        var unused = reports.ask(slots, resources.timing.requestDeadlineNanos())
+                .thenAccept(samples -> promise.answer(summary.apply(
+                        samples.stream().map(ReplicaSample::status).toList())));
+        return promise;
+    }
+
+    /** Asks all hosts, and decides whether one of them may stop. */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        Promise<StopCheck> promise = root.callbacks().newUnguardedPromise();
+        Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
+        root.reports().collect(resources.timing.requestDeadlineNanos(), Replies.onDone(reply, hosts -> {
+            var unused = StopSurvey.ofHost(id, hosts, this::groupsOf).thenAccept(reply::done);
+        }));
+        return promise;
+    }
+
+    private CompletableFuture<HostStatusCall.Content> groupsOf(Member host) {
+        if (host.id() != root.node().id()) {
+            return HostStatusCall.ask(
+                    root.context().caller(),
+                    0,
+                    host.id(),
+                    host.address(),
+                    root.requests().timeout());
+        }
+        return reports.ask(replicas.own(), resources.timing.requestDeadlineNanos())
+                .thenApply(samples -> HostStatusCall.Content.of(
+                        host.id(),
+                        root.view().members(),
+                        samples.stream().map(ReplicaSample::report).toList(),
+                        placement.catalogue()));
+    }
+
+    /** Whether a declared group is not created until more hosts have its type. */
+    public boolean awaitsOtherHosts(ReplicaSlot slot) {
+        return slot.row() == null && placement.othersLack(slot.type());
+    }
+
+    public CompletableFuture<PlacementStatus> placement() {
+        return request((deadlineNanos, reply) ->
+                placement.mover().status(placement.editor().bounded(deadlineNanos, reply)));
+    }
+
+    /** Gives the number of leaders that have moved. */
+    public CompletableFuture<Integer> balanceLeaders() {
+        Promise<Integer> promise = root.requests().newPromise();
+        Reply<Integer> reply = root.requests().newRequest(promise, 0);
+        if (root.node().hasStopped()) {
+            reply.failed(root.node().notRunning());
+        } else {
+            placement.balanceLeaders(resources.timing.requestDeadlineNanos(), reply);
+        }
+        return promise;
+    }
+
+    /** Hands all leaderships over at once, stops the host, and waits until it is down. */
+    public void close() {
+        Waits.uninterruptibly(threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
+        resources.close("it was closed");
+    }
+}

@@ -1,0 +1,49 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.hosts.replicas.HostFiles;
+import dev.coracle.internal.hosts.replicas.KnownTypes;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.local.GroupContacts;
+import java.util.SplittableRandom;
+
+/** The parts of a host that serve requests about the life of groups. Each is thread-safe. */
+public record GroupAdmin(
+        GroupCreator creator,
+        GroupDeleter deleter,
+        ReplicaRepair repair,
+        SurvivorCheck survivors,
+        GroupRecoverer recoverer,
+        RestorePlanner restores,
+        SeedReceiver seeds) {
+    /**
+     * Assembles them.
+     *
+     * @param diskWorker may block on the disk
+     * @param seed a random number
+     */
+    public static GroupAdmin of(
+            long host,
+            CatalogueEditor editor,
+            ReplicaSet replicas,
+            KnownTypes types,
+            HostFiles files,
+            World.Worker diskWorker,
+            GroupContacts contacts,
+            Caller caller,
+            long seed) {
+        // All that draw from it run on the root group's worker.
+        SplittableRandom random = new SplittableRandom(seed);
+        SurvivorCheck survivors = new SurvivorCheck(host, editor, replicas, files, diskWorker);
+        return new GroupAdmin(
+                new GroupCreator(editor, replicas, types, random),
+                new GroupDeleter(editor),
+                new ReplicaRepair(host, editor, replicas),
+                survivors,
+                new GroupRecoverer(host, editor, survivors, contacts, caller, random),
+                new RestorePlanner(editor, types, random),
+                new SeedReceiver(host, editor, replicas, files, diskWorker));
+    }
+}

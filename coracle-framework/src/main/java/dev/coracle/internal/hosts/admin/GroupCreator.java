@@ -1,0 +1,219 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Arrangement;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.AwaitLeaderTask;
+import dev.coracle.internal.hosts.planner.Planner;
+import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.hosts.replicas.KnownTypes;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Creates groups. The requests that arrive during one round share the next, with one survey and one entry. */
+public final class GroupCreator {
+    private static final int MAX_WAITING = 2 * CatalogueState.MAX_GROUPS;
+
+    /** A request. It stops waiting for its name to become free at {@code patienceNanos}, in time to say why. */
+    private record Request(Declaration group, long patienceNanos, long deadlineNanos, Reply<Done> reply) {
+        /** A name that hosts declare as a set of shards stands for that set. */
+        Request asDeclared(Survey answers) {
+            int shards = answers.declarers(group.name()).values().stream()
+                    .mapToInt(Declaration::shards)
+                    .max()
+                    .orElse(0);
+            return new Request(
+                    new Declaration(group.name(), shards, group.traits(), 0), patienceNanos, deadlineNanos, reply);
+        }
+    }
+
+    private final CatalogueEditor editor;
+    private final ReplicaSet replicas;
+    private final KnownTypes types;
+    private final RandomGenerator random;
+    private final AtomicInteger open = new AtomicInteger();
+
+    /** The requests for the next round. The root group's worker only, like {@link #busy}. */
+    private final List<Request> waiting = new ArrayList<>();
+
+    private boolean busy;
+
+    GroupCreator(CatalogueEditor editor, ReplicaSet replicas, KnownTypes types, RandomGenerator random) {
+        this.editor = editor;
+        this.replicas = replicas;
+        this.types = types;
+        this.random = random;
+    }
+
+    /** Succeeds when a group of this name and type takes commands. */
+    public void create(String name, String type, long deadlineNanos, Reply<Done> reply) {
+        Reply<Done> counted = editor.bounded(
+                deadlineNanos,
+                Replies.of(
+                        done -> {
+                            open.decrementAndGet();
+                            reply.done(done);
+                        },
+                        failure -> {
+                            open.decrementAndGet();
+                            reply.failed(failure);
+                        }));
+        if (open.incrementAndGet() > MAX_WAITING) {
+            counted.failed(Replies.failure(
+                    Failure.Kind.OVERLOADED, MAX_WAITING + " groups are being created already; wait for them"));
+            return;
+        }
+        try {
+            long leftNanos = deadlineNanos - editor.timing().nanoTime();
+            Declaration group = new Declaration(name, 0, NewGroups.traitsOf(type, types), 0);
+            submit(new Request(group, deadlineNanos - leftNanos / 2, deadlineNanos - leftNanos / 20, counted), 0);
+        } catch (IllegalArgumentException e) {
+            counted.failed(Replies.refused(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void submit(Request request, long delayNanos) {
+        editor.schedule(
+                () -> {
+                    waiting.add(request);
+                    beginRound();
+                },
+                delayNanos);
+    }
+
+    private void beginRound() {
+        long nowNanos = editor.timing().nanoTime();
+        waiting.removeIf(request -> nowNanos - request.deadlineNanos >= 0);
+        if (busy || waiting.isEmpty()) {
+            return;
+        }
+        busy = true;
+        Round round = new Round(new ArrayList<>(waiting));
+        waiting.clear();
+        long leftNanos = round.requests.stream()
+                .mapToLong(request -> request.deadlineNanos - nowNanos)
+                .max()
+                .orElseThrow();
+        editor.change(
+                nowNanos + Math.min(leftNanos, editor.timing().requestNanos()),
+                round::decide,
+                Replies.of(
+                        state -> endRound(round, request -> awaitLeader(request, state, 0)),
+                        failure -> endRound(round, request -> request.reply.failed(failure))));
+    }
+
+    private void endRound(Round round, Consumer<Request> next) {
+        editor.schedule(
+                () -> {
+                    round.requests.forEach(next);
+                    busy = false;
+                    beginRound();
+                },
+                0);
+    }
+
+    private void awaitLeader(Request request, CatalogueState state, int shard) {
+        List<String> names = request.group.groupNames();
+        GroupRow row = state.group(names.get(shard));
+        Route route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
+        if (route == null) {
+            submit(request, editor.timing().tickNanos() / 10);
+            return;
+        }
+        Reply<Done> reply = Replies.of(
+                done -> {
+                    if (shard + 1 < names.size()) {
+                        editor.schedule(() -> awaitLeader(request, state, shard + 1), 0);
+                    } else {
+                        request.reply.done(done);
+                    }
+                },
+                failure -> request.reply.failed(Replies.failure(
+                        Failure.Kind.UNKNOWN, "the group was recorded, but takes no commands: " + failure.text())));
+        new Attempt<>(route, new AwaitLeaderTask(), request.deadlineNanos, reply).begin();
+    }
+
+    private final class Round {
+        /** Those that have not been refused. */
+        final List<Request> requests;
+
+        /** The first key of the last command. That may still take effect while no key has been given out. */
+        private long proposedKey;
+
+        Round(List<Request> requests) {
+            this.requests = requests;
+        }
+
+        @Nullable
+        CatalogueCommand decide(CatalogueState state, Survey answers) {
+            Planner planner = new Planner(state, answers, Set.of());
+            Map<String, Declaration> added = new LinkedHashMap<>();
+            Map<String, Arrangement> arrangements = new TreeMap<>();
+            int groups = 0;
+            requests.replaceAll(request -> request.asDeclared(answers));
+            for (Iterator<Request> each = requests.iterator(); each.hasNext(); ) {
+                Request request = each.next();
+                Declaration group = request.group;
+                try {
+                    NewGroups.requireAgreement(group, state, answers);
+                    if (!state.has(group.name()) && !added.containsKey(group.name()) && isFree(request, state)) {
+                        NewGroups.requireRoom(
+                                state, (long) groups + group.groupNames().size());
+                        int count = types.replicas().getOrDefault(group.traits().type(), 0);
+                        Map<String, Arrangement> placed = new TreeMap<>();
+                        group.groupNames()
+                                .forEach(name -> placed.put(
+                                        name,
+                                        planner.placeNow(name, group.traits().type(), count)));
+                        added.put(group.name(), group);
+                        groups += placed.size();
+                        if (count > 0) {
+                            arrangements.putAll(placed);
+                        }
+                    }
+                } catch (IllegalArgumentException e) {
+                    each.remove();
+                    String text = String.valueOf(e.getMessage());
+                    request.reply.failed(
+                            state.nextKey() == proposedKey
+                                    ? Replies.failure(Failure.Kind.UNKNOWN, text)
+                                    : Replies.refused(text));
+                }
+            }
+            proposedKey = state.nextKey();
+            return added.isEmpty()
+                    ? null
+                    : new CatalogueCommand.Create(
+                            new CatalogueCommand.Declare(List.copyOf(added.values()), random.nextLong()),
+                            arrangements,
+                            state.nextKey());
+        }
+
+        private boolean isFree(Request request, CatalogueState state) {
+            boolean free = state.deletions().awaited(request.group.name()).isEmpty();
+            if (!free && editor.timing().nanoTime() - request.patienceNanos >= 0) {
+                throw new IllegalArgumentException(NewGroups.notFree(request.group.name(), state));
+            }
+            return free;
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.Caller;
+import dev.coracle.GroupRecovery;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.Assignment;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.Seed;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.hosts.replicas.ReplicaFacts;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.Receiver;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes a group that has lost its majority anew from its best surviving replica. */
+public final class GroupRecoverer {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** More terms than a survivor can begin between its answer and its stop. */
+    private static final long TERM_MARGIN = 1000;
+
+    private final long host;
+    private final CatalogueEditor editor;
+    private final SurvivorCheck own;
+    private final GroupContacts contacts;
+    private final Caller caller;
+    private final RandomGenerator random;
+
+    GroupRecoverer(
+            long host,
+            CatalogueEditor editor,
+            SurvivorCheck own,
+            GroupContacts contacts,
+            Caller caller,
+            RandomGenerator random) {
+        this.host = host;
+        this.editor = editor;
+        this.own = own;
+        this.contacts = contacts;
+        this.caller = caller;
+        this.random = random;
+    }
+
+    /** Replies with the plan, which is carried out unless this is a dry run. */
+    public void recover(String group, boolean dryRun, long deadlineNanos, Reply<GroupRecovery> caller) {
+        Reply<GroupRecovery> reply = editor.bounded(deadlineNanos, caller);
+        long leftNanos = deadlineNanos - editor.timing().nanoTime();
+        editor.catchUp(deadlineNanos - leftNanos / 2, Replies.onDone(reply, state -> {
+            Request request = new Request(group, dryRun);
+            GroupRow row = state.group(group);
+            CompletableFuture<?>[] answers = (row == null ? List.<Long>of() : row.hosts())
+                    .stream()
+                            .map(each -> request.ask(each, Duration.ofNanos(Math.max(1, leftNanos / 5))))
+                            .toArray(CompletableFuture<?>[]::new);
+            var unused = CompletableFuture.allOf(answers)
+                    .thenRun(() -> editor.change(
+                            deadlineNanos,
+                            request::decide,
+                            Replies.onDone(reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
+        }));
+    }
+
+    private final class Request {
+        private final String group;
+        private final boolean dryRun;
+
+        /** By host. Those that have not answered are missing. */
+        private final Map<Long, ReplicaFacts> facts = new ConcurrentSkipListMap<>();
+
+        /** Null until there is a plan. */
+        private @Nullable GroupRecovery plan;
+
+        private long clusterId;
+
+        Request(String group, boolean dryRun) {
+            this.group = group;
+            this.dryRun = dryRun;
+        }
+
+        CompletableFuture<?> ask(long id, Duration timeout) {
+            String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
+            CompletableFuture<ReplicaFacts> answer = id == host
+                    ? own.factsOf(group, timeout.toNanos() / 2)
+                    : Calls.send(
+                                    caller,
+                                    0,
+                                    address,
+                                    CallKind.REPLICA_FACTS,
+                                    Receiver.append(new ByteWriter().text(group).int64(timeout.toNanos() / 2), id),
+                                    timeout)
+                            .thenApply(Calls.decoding(address, ReplicaFacts::decode));
+            return answer.thenAccept(told -> facts.put(id, told)).exceptionally(silence -> null);
+        }
+
+        @Nullable
+        CatalogueCommand decide(CatalogueState state, Survey answers) {
+            GroupRow row = state.require(group);
+            if (plan != null && row.clusterId() == clusterId) {
+                return null;
+            }
+            // A host whose catalogue is behind speaks of another replica.
+            facts.values().removeIf(told -> told.clusterId() != row.clusterId());
+            facts.keySet().retainAll(row.hosts());
+            List<Long> lost = row.hosts().stream()
+                    .filter(each -> !answers.members().contains(each)
+                            || facts.getOrDefault(each, ReplicaFacts.NONE).mayBeDamaged())
+                    .toList();
+            List<Long> silent = row.hosts().stream()
+                    .filter(each -> !lost.contains(each) && !facts.containsKey(each))
+                    .toList();
+            long survivor = survivor(row, lost, answers);
+            ReplicaFacts best = Objects.requireNonNull(facts.get(survivor));
+            requireNoMajority(row, best, lost, silent);
+            if (!best.doubt().isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the best replica of \"" + group + "\", on " + Ids.nameOf(survivor) + ", " + best.doubt());
+            }
+            plan = new GroupRecovery(group, survivor, best.last().index(), lost, silent);
+            if (dryRun) {
+                return null;
+            }
+            LOG.warn("recovering: {}", plan.text());
+            clusterId = ClusterIds.restored(random.nextLong());
+            return new CatalogueCommand.Found(List.of(), List.of(founding(row, survivor, best)), 0);
+        }
+
+        private long survivor(GroupRow row, List<Long> lost, Survey answers) {
+            if (answers.leaderOf(row) != 0) {
+                throw new IllegalArgumentException(
+                        "\"" + group + "\" has a leader on " + Ids.nameOf(answers.leaderOf(row))
+                                + ", and needs no recovery. Repair a replica that is damaged");
+            }
+            return facts.entrySet().stream()
+                    .filter(told -> !lost.contains(told.getKey())
+                            && told.getValue().last().index() > 0)
+                    .max(Map.Entry.comparingByValue(Comparator.<ReplicaFacts>comparingLong(
+                                    told -> told.last().term())
+                            .thenComparingLong(told -> told.last().index())))
+                    .map(Map.Entry::getKey)
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "no sound replica of \"" + group + "\" answers; they were on the hosts " + row.hosts()
+                                    + ". Start those, or restore the group from a backup"));
+        }
+
+        /** A silent replica counts as a voter whatever the survivor knows, which may be out of date. */
+        private void requireNoMajority(GroupRow row, ReplicaFacts best, List<Long> lost, List<Long> silent) {
+            List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
+            List<Long> alive = row.replicas().stream()
+                    .filter(replica -> !lost.contains(replica.host())
+                            && (voters.contains(replica.memberId()) || silent.contains(replica.host())))
+                    .map(ReplicaRow::host)
+                    .toList();
+            if (alive.size() > voters.size() / 2) {
+                throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
+                        + " may still be a majority. "
+                        + (silent.isEmpty()
+                                ? "Restart those that have stopped; `cluster groups " + group + "` says why they have"
+                                : "The hosts " + silent
+                                        + " might only be cut off: start them, or remove them as lost"));
+            }
+        }
+
+        private Founding founding(GroupRow row, long survivor, ReplicaFacts best) {
+            long term = Math.max(
+                    Math.max(best.term(), best.last().term()) + TERM_MARGIN,
+                    editor.timing().clock().timeMillis());
+            Seed seed = new Seed(Objects.requireNonNull(row.replicaOn(survivor)).key(), term);
+            Assignment assignment = row.assignment();
+            long memberId = (row.additions() + 1L) << Integer.SIZE | survivor;
+            return new Founding(
+                    group, row.clusterId(), clusterId, memberId, seed, assignment == null ? 0 : assignment.replicas());
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has this host's stopped replica replaced by a fresh copy. Its group removes it, which proves that the others have all that was
+ * committed. The catalogue then forgets it as it does any removed member, and the group gets a new one.
+ */
+public final class ReplicaRepair {
+    private final long host;
+    private final CatalogueEditor editor;
+    private final ReplicaSet replicas;
+
+    ReplicaRepair(long host, CatalogueEditor editor, ReplicaSet replicas) {
+        this.host = host;
+        this.editor = editor;
+        this.replicas = replicas;
+    }
+
+    /** Succeeds when the catalogue has forgotten the replica. */
+    public void repair(String group, long deadlineNanos, Reply<Done> caller) {
+        Reply<Done> reply = editor.bounded(deadlineNanos, caller);
+        long leftNanos = deadlineNanos - editor.timing().nanoTime();
+        editor.catchUp(deadlineNanos - leftNanos / 2, Replies.onDone(reply, state -> {
+            GroupRow row = state.group(group);
+            ReplicaRow replica = row == null ? null : row.replicaOn(host);
+            Route route = row == null ? null : replicas.routeTo(row);
+            ReplicaSlot slot = replicas.slot(group);
+            if (row == null || replica == null || route == null || slot == null) {
+                reply.failed(Replies.refused(Ids.nameOf(host) + " has no replica of that group"));
+                return;
+            }
+            String refusal = refusal(slot, row, state);
+            if (refusal != null) {
+                reply.failed(
+                        Replies.refused("the replica of \"" + group + "\" on " + Ids.nameOf(host) + " " + refusal));
+                return;
+            }
+            Reply<Done> removal = Replies.of(
+                    done -> awaitForgotten(group, replica, deadlineNanos, reply),
+                    failure -> reply.failed(new Failure(
+                            failure.kind(),
+                            RawNode.NONE,
+                            "the replica may hold the last copy of a committed entry, since the others cannot remove it: "
+                                    + row.namingHosts(failure.text())
+                                    + ". Start them, or if a majority is lost, recover the group")));
+            new Attempt<>(route, new RemoveTask(replica.memberId()), deadlineNanos - leftNanos / 4, removal).begin();
+        }));
+    }
+
+    private static @Nullable String refusal(ReplicaSlot slot, GroupRow row, CatalogueState state) {
+        if (slot.whyStopped() == null) {
+            return "has not stopped. To replace one that runs, move it, or close it first";
+        } else if (slot.lacksType()) {
+            return "lacks its type, which a fresh copy would lack too. Register the type";
+        } else if (row.replicas().size() == 1) {
+            return "is the only one. Restart it, or restore the group from a backup";
+        }
+        return row.assignment() != null && state.paused()
+                ? "would get no successor while moves are paused; resume them first"
+                : null;
+    }
+
+    private void awaitForgotten(String group, ReplicaRow replica, long deadlineNanos, Reply<Done> reply) {
+        GroupRow row = editor.state().group(group);
+        if (row == null || row.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
+            reply.done(Done.DONE);
+        } else if (deadlineNanos - editor.timing().nanoTime() > 0) {
+            editor.schedule(
+                    () -> awaitForgotten(group, replica, deadlineNanos, reply),
+                    editor.timing().tickNanos() / 4);
+        }
+    }
+}

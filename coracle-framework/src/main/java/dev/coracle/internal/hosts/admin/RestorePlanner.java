@@ -1,0 +1,162 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Found;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.Seed;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.planner.Planner;
+import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.hosts.replicas.KnownTypes;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.node.Reply;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses the hosts of groups that are restored into a running cluster, and makes the groups take effect at the end. */
+public final class RestorePlanner {
+    private final CatalogueEditor editor;
+    private final KnownTypes types;
+    private final RandomGenerator random;
+
+    RestorePlanner(CatalogueEditor editor, KnownTypes types, RandomGenerator random) {
+        this.editor = editor;
+        this.types = types;
+        this.random = random;
+    }
+
+    /** Reserves the keys. The reply declares all names, with the traits of this host's types. */
+    public void plan(RestoreStep.Request request, long deadlineNanos, Reply<Found> caller) {
+        Reply<Found> reply = editor.bounded(deadlineNanos, caller);
+        AtomicReference<@Nullable Found> plan = new AtomicReference<>();
+        editor.change(
+                deadlineNanos,
+                (state, answers) -> {
+                    plan.set(plan(request, state, answers));
+                    return new CatalogueCommand.Reserve(
+                            state.nextKey(), request.groups().size());
+                },
+                Replies.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
+    }
+
+    private Found plan(RestoreStep.Request request, CatalogueState state, Survey answers) {
+        List<Declaration> declarations = request.declarations().stream()
+                .map(wanted -> new Declaration(
+                        wanted.name(),
+                        wanted.shards(),
+                        NewGroups.traitsOf(wanted.traits().type(), types),
+                        0))
+                .toList();
+        Set<String> groups = Set.copyOf(request.groups());
+        List<GroupRow> replaced = request.groups().stream()
+                .flatMap(group -> Stream.ofNullable(state.group(group)))
+                .toList();
+        if (!replaced.isEmpty() && !request.replaces()) {
+            throw new IllegalArgumentException("\"" + replaced.get(0).name()
+                    + "\" exists. Restore it under another name, or replace it, which loses its present state");
+        }
+        NewGroups.requireRoom(state, groups.size() - replaced.size());
+        Planner planner = new Planner(state.without(replaced), answers, Set.of());
+        Map<String, Founding> foundings = new HashMap<>();
+        for (Declaration declared : declarations) {
+            requirePossible(declared, groups, state, answers);
+            int replicas = types.replicas().getOrDefault(declared.traits().type(), 0);
+            for (String group :
+                    declared.groupNames().stream().filter(groups::contains).toList()) {
+                GroupRow old = state.group(group);
+                long host = planner.placeNow(group, declared.traits().type(), replicas)
+                        .assignment()
+                        .leader();
+                // A key is above the additions of every group, since each of those has taken one.
+                long key = state.nextKey() + foundings.size();
+                foundings.put(
+                        group,
+                        new Founding(
+                                group,
+                                old == null ? 0 : old.clusterId(),
+                                ClusterIds.restored(random.nextLong()),
+                                key << Integer.SIZE | host,
+                                new Seed(key, 0),
+                                replicas));
+            }
+        }
+        if (foundings.size() != request.groups().size()) {
+            throw new IllegalArgumentException("groups: each must be declared, and be named once");
+        }
+        return new Found(
+                declarations,
+                request.groups().stream()
+                        .map(group -> Objects.requireNonNull(foundings.get(group)))
+                        .toList(),
+                0);
+    }
+
+    private static void requirePossible(
+            Declaration declared, Set<String> groups, CatalogueState state, Survey answers) {
+        NewGroups.requireAgreement(declared, state, answers);
+        if (!state.deletions().awaited(declared.name()).isEmpty()) {
+            throw new IllegalArgumentException(NewGroups.notFree(declared.name(), state));
+        }
+        if (!state.has(declared.name()) && !groups.containsAll(declared.groupNames())) {
+            throw new IllegalArgumentException("the set \"" + declared.name() + "\" does not exist, so all its "
+                    + declared.shards() + " shards must be restored together");
+        }
+        state.all(declared.name()).stream()
+                .filter(row -> groups.contains(row.name()))
+                .forEach(row -> requireReachable(row, answers));
+    }
+
+    /** The replicas that cannot hear of their replacement must not be able to go on. */
+    private static void requireReachable(GroupRow row, Survey answers) {
+        List<Long> silent =
+                row.hosts().stream().filter(answers.silent()::contains).toList();
+        if (silent.size() > Math.max(0, row.staying().size() - 1) / 2) {
+            throw new IllegalArgumentException("\"" + row.name() + "\" may still run on the hosts " + silent
+                    + ", which do not answer; start them, or remove them as lost");
+        }
+    }
+
+    /** Carries out a plan whose logs have been written. */
+    public void commit(Found plan, long deadlineNanos, Reply<Done> caller) {
+        Reply<Done> reply = editor.bounded(deadlineNanos, caller);
+        editor.change(
+                deadlineNanos,
+                (state, answers) -> {
+                    if (plan.foundings().stream()
+                            .allMatch(founding -> isDone(founding, state.group(founding.group())))) {
+                        return null;
+                    }
+                    for (Founding founding : plan.foundings()) {
+                        GroupRow row = state.group(founding.group());
+                        if (!founding.fits(row) || !state.hosts().contains(founding.host())) {
+                            throw new IllegalArgumentException("\"" + founding.group()
+                                    + "\" or its host has changed during the restore; repeat it");
+                        }
+                        Optional.ofNullable(row).ifPresent(old -> requireReachable(old, answers));
+                    }
+                    List<Declaration> added = plan.declarations().stream()
+                            .filter(declared -> !state.has(declared.name()))
+                            .toList();
+                    return new Found(added, plan.foundings(), plan.applicationVersion());
+                },
+                Replies.withoutResult(reply));
+    }
+
+    private static boolean isDone(Founding founding, @Nullable GroupRow row) {
+        return row != null && row.clusterId() == founding.clusterId();
+    }
+}

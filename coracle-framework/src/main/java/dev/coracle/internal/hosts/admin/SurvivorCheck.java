@@ -1,0 +1,87 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.World;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.hosts.replicas.HostFiles;
+import dev.coracle.internal.hosts.replicas.ReplicaFacts;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.raft.EntryId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tells a recovery about this host's replicas. It reads their files first, since the recovery drops all other copies before the survivor
+ * starts. Thread-safe.
+ */
+public final class SurvivorCheck {
+    /** How long a result serves repeated requests. */
+    private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /** The files of a replica at one moment. */
+    private record Subject(long key, EntryId last) {}
+
+    private record Reading(Subject subject, CompletableFuture<Optional<String>> damage) {}
+
+    private final long host;
+    private final CatalogueEditor editor;
+    private final ReplicaSet replicas;
+    private final HostFiles files;
+    private final World.Worker diskWorker;
+
+    /** The latest of each group. */
+    private final Map<String, Reading> checks = new ConcurrentHashMap<>();
+
+    SurvivorCheck(long host, CatalogueEditor editor, ReplicaSet replicas, HostFiles files, World.Worker diskWorker) {
+        this.host = host;
+        this.editor = editor;
+        this.replicas = replicas;
+        this.files = files;
+        this.diskWorker = diskWorker;
+    }
+
+    /** Completes after {@code waitNanos} at the latest. The check then goes on, for the next request. */
+    public CompletableFuture<ReplicaFacts> factsOf(String group, long waitNanos) {
+        ReplicaSlot slot = replicas.slot(group);
+        ReplicaFacts facts = slot == null ? ReplicaFacts.NONE : slot.facts();
+        GroupRow row = slot == null ? null : slot.row();
+        ReplicaRow replica = row == null ? null : row.replicaOn(host);
+        if (replica == null || facts.mayBeDamaged()) {
+            return CompletableFuture.completedFuture(facts);
+        }
+        Subject subject = new Subject(replica.key(), facts.last());
+        Reading check = checks.compute(
+                group, (name, old) -> old != null && old.subject.equals(subject) ? old : begin(name, subject));
+        CompletableFuture<ReplicaFacts> answer = new CompletableFuture<>();
+        var unused = check.damage.thenAccept(damage -> {
+            if (answer.complete(damage.map(
+                                    text -> facts.withDoubt(
+                                            "is damaged too: " + text
+                                                    + ". Nothing was changed. Mend the files of a replica, or restart this one, so that it counts as lost"))
+                            .orElse(facts))
+                    && damage.isPresent()) {
+                // The operator may mend it now.
+                checks.remove(group, check);
+            }
+        });
+        editor.schedule(
+                () -> answer.complete(facts.withDoubt(
+                        "is still being read, to be sure that it is sound. Repeat the request in a while")),
+                waitNanos);
+        return answer;
+    }
+
+    private Reading begin(String group, Subject subject) {
+        Reading check = new Reading(subject, new CompletableFuture<>());
+        diskWorker.execute(() -> {
+            check.damage.complete(files.findDamage(subject.key));
+            editor.schedule(() -> checks.remove(group, check), KEPT_NANOS);
+        });
+        return check;
+    }
+}

@@ -1,0 +1,5 @@
+/** Creates, deletes, repairs, recovers and restores groups on request, on whichever host is asked. */
+@NullMarked
+package dev.coracle.internal.hosts.admin;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,83 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Joins the outcomes of groups and other hosts into the reply to one request to balance the leaders. Thread-safe. */
+public final class Balancing {
+    private final int parts;
+    private final Reply<Integer> reply;
+
+    // Guarded by this, until all parts have ended.
+    private int ended;
+    private int moved;
+    private int failed;
+    private @Nullable String firstFailure;
+
+    /** @param parts how many groups and hosts will be asked */
+    public Balancing(int parts, Reply<Integer> reply) {
+        this.parts = parts;
+        this.reply = reply;
+    }
+
+    public void balance(List<HostedMembership> groups, long deadlineNanos) {
+        if (parts == 0) {
+            reply.done(0);
+        }
+        for (HostedMembership group : groups) {
+            group.balance(
+                    deadlineNanos,
+                    Replies.of(
+                            hasMoved -> end(hasMoved ? 1 : 0, null),
+                            failure -> end(0, "\"" + group.row().name() + "\": " + failure.text())));
+        }
+    }
+
+    /** Has another host balance the assigned groups that it leads. One that is down leads none. */
+    public void ask(GroupContext root, long host, long leftNanos) {
+        String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");
+        long nanos = Attempt.forwardedTimeout(leftNanos);
+        byte[] request = new ByteWriter()
+                .int64(Attempt.forwardedTimeout(nanos))
+                .bool(true)
+                .toByteArray();
+        var unused = Calls.send(root.caller(), 0, address, CallKind.BALANCE_LEADERS, request, Duration.ofNanos(nanos))
+                .thenApply(Calls.decoding(address, answer -> new ByteReader(answer).int32("moved")))
+                .whenComplete((count, error) -> end(
+                        error == null ? count : 0,
+                        error == null || Calls.foundNoConnection(error)
+                                ? null
+                                : "those of " + Ids.nameOf(host) + ": " + Calls.text(error)));
+    }
+
+    private void end(int count, @Nullable String failure) {
+        synchronized (this) {
+            moved += count;
+            failed += failure == null ? 0 : 1;
+            firstFailure = firstFailure == null ? failure : firstFailure;
+            if (++ended < parts) {
+                return;
+            }
+        }
+        if (failed == 0) {
+            reply.done(moved);
+        } else {
+            reply.failed(Replies.failure(
+                    Failure.Kind.UNKNOWN,
+                    moved + " leaders have moved, but " + failed + " of " + parts
+                            + " groups could not be balanced, such as " + firstFailure));
+        }
+    }
+}

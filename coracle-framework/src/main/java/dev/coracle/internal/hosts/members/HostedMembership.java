@@ -1,0 +1,144 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.Promotion;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.HashCheck;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Bootstrap;
+import dev.coracle.raft.Bytes;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The membership protocol of a hosted replica, which follows its group's row in the catalogue. It acts only on events. */
+public final class HostedMembership implements MembershipProtocol {
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final Supplier<@Nullable TaskContext> context;
+    private final Route route;
+    private final Promotion promotion;
+    private final World.Worker worker;
+    private final MemberChanger changer;
+    private final LeaderClaim claim;
+
+    private volatile GroupRow row;
+
+    public HostedMembership(
+            GroupRow row,
+            NodeSlot node,
+            Replica<?, ?> replica,
+            Supplier<@Nullable TaskContext> context,
+            Route route,
+            Promotion promotion,
+            ChangeReports reports,
+            World.Worker worker,
+            Timing timing) {
+        this.row = row;
+        this.node = node;
+        this.replica = replica;
+        this.context = context;
+        this.route = route;
+        this.promotion = promotion;
+        this.worker = worker;
+        changer = new MemberChanger(this::row, reports, worker, timing);
+        claim = new LeaderClaim(route, worker, timing);
+    }
+
+    public GroupRow row() {
+        return row;
+    }
+
+    /**
+     * Lets a first member write the first entries if its log is empty. A replica that was placed later has another id, even on
+     * a first member's host, and waits for the leader's log.
+     */
+    @Override
+    public void configure(NodeConfig.Builder config) {
+        if (row.firstMembers().contains(node.id())) {
+            config.bootstrap(row.firstMembers().stream()
+                    .map(id -> new Bootstrap.Peer(id, Bytes.EMPTY))
+                    .toList());
+        }
+        config.groupName(row.name())
+                .shareCommit(true)
+                .fastFailover(true)
+                .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership).sparse());
+    }
+
+    /** Called once the node runs. */
+    public void start() {
+        if (row.firstMembers().contains(node.id()) && row.leaderOrder().indexOf(node.id()) == 0) {
+            worker.execute(() -> claim.campaign(Objects.requireNonNull(node.get())));
+        }
+        worker.execute(this::check);
+    }
+
+    /** Completes when this replica votes. */
+    public CompletableFuture<Done> promoted() {
+        return promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        List<String> waiting = row.staying().contains(node.id()) ? promotion.warnings() : List.of();
+        return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
+    }
+
+    @Override
+    public void leaderChanged(long leader) {
+        changer.setLeading(leader == node.id());
+        check();
+    }
+
+    @Override
+    public void membershipChanged() {
+        worker.execute(this::check);
+    }
+
+    /** Called on the root group's worker with each state of the catalogue. */
+    public void onRow(GroupRow current) {
+        if (!current.equals(row)) {
+            row = current;
+            worker.execute(this::check);
+        }
+    }
+
+    private void check() {
+        TaskContext local = context.get();
+        if (local == null || node.hasStopped()) {
+            return;
+        }
+        GroupRow current = row;
+        if (current.staying().contains(node.id())) {
+            promotion.membershipChanged(replica.membership().configuration());
+        }
+        changer.check(local);
+        claim.check(local, current.leaderOrder());
+    }
+
+    public boolean leads() {
+        return node.leader() == node.id();
+    }
+
+    /** Moves the leadership to the member whose turn it is, or to the next that can take it. Replies whether it has moved. */
+    void balance(long deadlineNanos, Reply<Boolean> reply) {
+        TaskContext local = context.get();
+        if (local == null) {
+            reply.failed(node.notRunning());
+        } else {
+            new LeaderMove(local, route, row.leaderOrder(), deadlineNanos, reply).begin();
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Makes the first of some members the leader that votes and keeps up. The leader takes no commands during a transfer, so a member
+ * must first prove that it applies the latest entries within half an election timeout. Any replica of the group can do this.
+ *
+ * @param candidates the members, the best first
+ * @param reply gets whether the leadership has moved
+ */
+record LeaderMove(TaskContext local, Route route, List<Long> candidates, long deadlineNanos, Reply<Boolean> reply) {
+    void begin() {
+        // This read is this replica's own proof.
+        long readDeadlineNanos =
+                candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
+        local.node().read(readDeadlineNanos, Replies.onDone(reply, index -> consider(0, index)));
+    }
+
+    private long proofNanos() {
+        long leftNanos = deadlineNanos - local.clock().nanoTime();
+        return Math.max(1, Math.min(leftNanos, local.electionNanos() / 2));
+    }
+
+    private void consider(int position, long index) {
+        if (position == candidates.size()
+                || candidates.get(position) == local.node().view().leader()) {
+            reply.done(false);
+            return;
+        }
+        long id = candidates.get(position);
+        Runnable next = () -> consider(position + 1, index);
+        String address = local.contacts().addressOf(id);
+        if (address == null
+                || !local.replica().membership().configuration().voters().contains(id)) {
+            next.run();
+        } else if (id == local.node().id()) {
+            transfer(id, next);
+        } else {
+            long nanos = proofNanos();
+            byte[] request = Calls.awaitAppliedRequest(id, index, nanos);
+            var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
+                    .whenComplete((response, error) -> {
+                        if (error == null) {
+                            transfer(id, next);
+                        } else if (deadlineNanos - local.clock().nanoTime() > 0) {
+                            next.run();
+                        } else {
+                            reply.failed(Replies.failure(Failure.Kind.TIMED_OUT, Calls.text(error)));
+                        }
+                    });
+        }
+    }
+
+    /** A member declines if its disk is full or its state machine stalls. */
+    private void transfer(long id, Runnable onDeclined) {
+        Reply<Done> outcome = Replies.of(done -> reply.done(true), failure -> {
+            if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {
+                onDeclined.run();
+            } else {
+                reply.failed(failure);
+            }
+        });
+        new Attempt<>(route, new TransferTask(id), deadlineNanos, outcome).begin();
+    }
+}

@@ -1,0 +1,136 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.membership.Reconfiguration;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Carries out a group's {@link MemberPlan} while this replica leads, one change at a time. Runs on the replica's worker. */
+final class MemberChanger {
+    private final Supplier<GroupRow> row;
+    private final ChangeReports reports;
+    private final World.Worker worker;
+    private final Timing timing;
+
+    /** Whether this replica was the last known leader. */
+    private boolean leading;
+
+    /** Whether a change, or the delay after its failure, is under way. Its end checks again. */
+    private boolean busy;
+
+    /** The failures in a row. They rotate the removals, since one may be possible only after another. */
+    private int failures;
+
+    /** Why the last change failed; null if none is left to make. */
+    private volatile @Nullable String failure;
+
+    MemberChanger(Supplier<GroupRow> row, ChangeReports reports, World.Worker worker, Timing timing) {
+        this.row = row;
+        this.reports = reports;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    List<String> warnings() {
+        String reason = failure;
+        return reason == null ? List.of() : List.of("the group's members do not follow the hosts yet: " + reason);
+    }
+
+    void setLeading(boolean value) {
+        leading = value;
+    }
+
+    /** Called when the row, the members or the leader may have changed. */
+    void check(TaskContext local) {
+        if (busy) {
+            return;
+        }
+        if (leading) {
+            GroupRow current = row.get();
+            MemberPlan plan = MemberPlan.of(
+                    current, local.replica().membership(), local.node().id());
+            reports.add(current, plan);
+            busy = plan.changesMembers();
+        }
+        if (!busy) {
+            failures = 0;
+            failure = null;
+            return;
+        }
+        int turn = failures;
+        long deadlineNanos = timing.requestDeadlineNanos();
+        Reply<Done> reply = Replies.of(
+                done -> worker.execute(() -> resume(local)), reason -> worker.execute(() -> onFailure(local, reason)));
+        local.withMembership(deadlineNanos, reply, members -> change(local, members, turn, deadlineNanos, reply));
+    }
+
+    /** Plans again, since only now the leader is sure to have applied the changes of its predecessors. */
+    private void change(TaskContext local, Membership members, int turn, long deadlineNanos, Reply<Done> reply) {
+        GroupRow current = row.get();
+        MemberPlan plan = MemberPlan.of(current, members, local.node().id());
+        if (!plan.additions().isEmpty()) {
+            Reconfiguration.addLearner(local, plan.additions().get(0), members.configuration(), deadlineNanos, reply);
+        } else if (!plan.removals().isEmpty()) {
+            long id = plan.removals().get(Math.floorMod(turn, plan.removals().size()));
+            boolean votes = members.configuration().voters().contains(id);
+            afterProof(
+                    local,
+                    votes ? current.replicaOn(current.target()) : null,
+                    deadlineNanos,
+                    reply,
+                    () -> new RemoveTask(id).perform(local, deadlineNanos, reply));
+        } else {
+            reply.done(Done.DONE);
+        }
+    }
+
+    /** Lets the target of a move prove that it keeps up. It may have failed since its promotion, and the source may be healthy. */
+    private void afterProof(
+            TaskContext local, @Nullable ReplicaRow target, long deadlineNanos, Reply<Done> reply, Runnable next) {
+        if (target == null || target.memberId() == local.node().id()) {
+            next.run();
+            return;
+        }
+        long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
+        String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
+        byte[] request =
+                Calls.awaitAppliedRequest(target.memberId(), local.node().view().commit(), nanos);
+        var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
+                .whenComplete((applied, error) -> {
+                    if (error == null) {
+                        next.run();
+                    } else {
+                        reply.failed(Replies.refused("the new replica on " + Ids.nameOf(target.host())
+                                + " does not keep up: " + Calls.text(error)));
+                    }
+                });
+    }
+
+    private void onFailure(TaskContext local, Failure reason) {
+        failure = reason.text();
+        // The first failures are mostly collisions with a promotion.
+        long delayNanos = timing.tickNanos() << Math.min(failures++, 4);
+        worker.schedule(() -> resume(local), delayNanos);
+    }
+
+    private void resume(TaskContext local) {
+        busy = false;
+        check(local);
+    }
+}

@@ -1,0 +1,101 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.GroupCounts;
+import dev.coracle.Usage;
+import dev.coracle.internal.status.Symptoms;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+
+/**
+ * Condenses the samples of all replicas of a host into a few warnings and numbers.
+ *
+ * @param elsewhere how many groups run on other hosts only
+ */
+record GroupSummary(long host, List<ReplicaSample> samples, int elsewhere) {
+    /** The most groups whose own warnings, and the most limits, that are passed on. */
+    private static final int MAX_LISTED = 5;
+
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        sumUp(
+                ReplicaSample::hasStopped,
+                (first, more) -> "has stopped" + (more > 0 ? ", as have " + more + " more" : "")
+                        + "; the status of the groups says why",
+                warnings);
+        sumUp(
+                ReplicaSample::isLeaderless,
+                (first, more) -> "knows no leader" + (more > 0 ? ", nor do " + more + " more" : ""),
+                warnings);
+        sumUp(
+                sample ->
+                        sample.isBehind(host) && !Symptoms.hangs(sample.status().warnings()),
+                (first, more) ->
+                        "is catching up" + (more > 0 ? ", as are " + more + " more" : "") + ": " + first.delay(),
+                warnings);
+        List<ReplicaSample> warning = matching(
+                        sample -> !sample.status().warnings().isEmpty())
+                .stream()
+                .sorted(Comparator.comparing(
+                        sample -> !Symptoms.hangs(sample.status().warnings())))
+                .toList();
+        for (ReplicaSample sample : warning.subList(0, Math.min(MAX_LISTED, warning.size()))) {
+            sample.status()
+                    .warnings()
+                    .forEach(text -> warnings.add(subject(sample) + "warns: " + Symptoms.ofReplica(text)));
+        }
+        if (warning.size() > MAX_LISTED) {
+            warnings.add(
+                    warning.size() - MAX_LISTED + " more replicas have warnings; the status of the groups has them");
+        }
+        return warnings;
+    }
+
+    /** Adds one sentence about all replicas that meet a condition, from the first of them and the number of the others. */
+    private void sumUp(
+            Predicate<ReplicaSample> condition,
+            BiFunction<ReplicaSample, Integer, String> text,
+            List<String> warnings) {
+        List<ReplicaSample> found = matching(condition);
+        if (!found.isEmpty()) {
+            warnings.add(subject(found.get(0)) + text.apply(found.get(0), found.size() - 1));
+        }
+    }
+
+    static String subject(ReplicaSample sample) {
+        return Symptoms.REPLICA + '"' + sample.status().name() + "\" ";
+    }
+
+    GroupCounts counts() {
+        Predicate<ReplicaSample> leads = sample -> sample.status().leader() == host;
+        return new GroupCounts(
+                matching(sample -> sample.status().clusterId() != 0).size() + elsewhere,
+                matching(leads).size(),
+                matching(leads.and(GroupSummary::stalls)).size(),
+                matching(ReplicaSample::isLeaderless).size(),
+                matching(ReplicaSample::hasStopped).size(),
+                matching(sample -> sample.isBehind(host)).size());
+    }
+
+    private static boolean stalls(ReplicaSample sample) {
+        List<String> warnings = sample.status().warnings();
+        return Symptoms.hangs(warnings) || Symptoms.storesNothing(warnings);
+    }
+
+    /** The limits that are nearest to being reached, each named with its group. */
+    List<Usage> usage() {
+        return samples.stream()
+                .flatMap(sample -> sample.usage().stream()
+                        .map(each -> new Usage(
+                                sample.status().name() + ": " + each.name(), each.usedBytes(), each.limitBytes())))
+                .sorted(Comparator.comparingDouble(each -> -(double) each.usedBytes() / Math.max(1, each.limitBytes())))
+                .limit(MAX_LISTED)
+                .toList();
+    }
+
+    private List<ReplicaSample> matching(Predicate<ReplicaSample> condition) {
+        return samples.stream().filter(condition).toList();
+    }
+}

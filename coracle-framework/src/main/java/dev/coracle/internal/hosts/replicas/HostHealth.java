@@ -1,0 +1,162 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.GroupCounts;
+import dev.coracle.GroupStatus;
+import dev.coracle.MemberActivity;
+import dev.coracle.RaftStatus;
+import dev.coracle.Usage;
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.status.HostedGroups;
+import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Makes a host's status true of its groups. Each status asks all replicas, so that an idle host asks none. Thread-safe. */
+public final class HostHealth implements HostedGroups {
+    /** Probes wait for a second. */
+    private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
+
+    private final long host;
+    private final Supplier<CatalogueState> catalogue;
+    private final BooleanSupplier awaitsVote;
+    private final Placement placement;
+    private final ReplicaSet replicas;
+    private final GroupReports reports;
+    private final Timing timing;
+    private final StartReadiness readiness;
+    private volatile GroupSummary latest;
+
+    /**
+     * @param awaitsVote whether the host has joined, and is still to be promoted
+     * @param patienceNanos how long a start waits for a replica that makes no progress
+     */
+    public HostHealth(
+            long host,
+            Supplier<CatalogueState> catalogue,
+            BooleanSupplier awaitsVote,
+            Placement placement,
+            ReplicaSet replicas,
+            GroupReports reports,
+            Timing timing,
+            long patienceNanos) {
+        this.host = host;
+        this.catalogue = catalogue;
+        this.awaitsVote = awaitsVote;
+        this.placement = placement;
+        this.replicas = replicas;
+        this.reports = reports;
+        this.timing = timing;
+        readiness = new StartReadiness(host, patienceNanos);
+        latest = new GroupSummary(host, List.of(), 0);
+    }
+
+    /** Asks for the status until the host is first ready, so that its readiness does not depend on when others ask. */
+    public void watchStart(LocalStatus root, World.Worker worker) {
+        if (!readiness.isReady()) {
+            Runnable again = () -> worker.schedule(() -> watchStart(root, worker), timing.electionNanos());
+            root.status(timing.requestDeadlineNanos(), Replies.of(status -> again.run(), failure -> again.run()));
+        }
+    }
+
+    @Override
+    public void addTo(RaftStatus root, long deadlineNanos, Reply<RaftStatus> reply) {
+        // In this order: a promotion reaches the catalogue before the wait for it ends.
+        boolean joins = awaitsVote.getAsBoolean();
+        CatalogueState state = catalogue.get();
+        long nowNanos = timing.nanoTime();
+        List<ReplicaSlot> own = replicas.own();
+        int elsewhere = replicas.slots().size() - own.size();
+        var unused = reports.ask(own, nowNanos + Math.min(SAMPLE_NANOS, deadlineNanos - nowNanos))
+                .thenAccept(samples -> {
+                    GroupSummary summary = new GroupSummary(host, samples, elsewhere);
+                    latest = summary;
+                    List<String> warnings = Stream.of(root.warnings(), summary.warnings(), placement.warnings())
+                            .flatMap(List::stream)
+                            .toList();
+                    reply.done(with(root, warnings, unreadyReason(root, joins, state, samples)));
+                });
+    }
+
+    private String unreadyReason(RaftStatus root, boolean joins, CatalogueState state, List<ReplicaSample> samples) {
+        if (!root.isReady()) {
+            readiness.onHostUnready();
+            return root.activity().unreadyReason();
+        }
+        if (readiness.isReady()) {
+            return "";
+        }
+        if (joins && !state.hosts().contains(host)) {
+            return "it does not vote yet, and so has no replicas";
+        }
+        Set<String> sampled =
+                samples.stream().map(sample -> sample.status().name()).collect(Collectors.toSet());
+        if (state.groups().values().stream().anyMatch(row -> row.concerns(host) && !sampled.contains(row.name()))) {
+            return "it is starting its replicas";
+        }
+        return readiness.update(
+                samples.stream()
+                        .filter(sample -> isAwaited(sample.status(), state))
+                        .toList(),
+                state.hosts(),
+                timing.nanoTime());
+    }
+
+    private boolean isAwaited(GroupStatus group, CatalogueState state) {
+        GroupRow row = state.group(group.name());
+        return state.hosts().contains(host)
+                && (row == null ? !placement.othersLack(group.type()) : row.concerns(host) && !row.isMoving(host));
+    }
+
+    private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason) {
+        MemberActivity own = root.activity();
+        MemberActivity activity = new MemberActivity(
+                own.leaderCommit(),
+                own.pendingProposals(),
+                own.openRequestBytes(),
+                own.outstandingWrites(),
+                own.elections(),
+                own.leaderChanges(),
+                own.failedCommands(),
+                own.failedReads(),
+                unreadyReason,
+                own.vitals());
+        return new RaftStatus(
+                root.id(),
+                root.role(),
+                root.term(),
+                root.vote(),
+                root.leader(),
+                root.commit(),
+                root.applied(),
+                root.firstIndex(),
+                root.lastIndex(),
+                root.snapshotIndex(),
+                root.syncs(),
+                root.configuration(),
+                root.progress(),
+                root.members(),
+                warnings,
+                activity);
+    }
+
+    @Override
+    public GroupCounts counts() {
+        return latest.counts();
+    }
+
+    @Override
+    public List<Usage> usage() {
+        return latest.usage();
+    }
+}

@@ -1,0 +1,71 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.leader.Recipients;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Reply;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The groups of a host as the recipients of each other's messages. Thread-safe. */
+final class HostRecipients implements Recipients {
+    private final Function<GroupRow, @Nullable Route> routes;
+    private final LongSupplier clusterId;
+    private final KnownTypes types;
+    private final CatalogueEditor editor;
+    private final BooleanSupplier mayDelete;
+
+    /** The last state that the host's replicas follow. */
+    private volatile CatalogueState catalogue = CatalogueState.EMPTY;
+
+    HostRecipients(
+            Function<GroupRow, @Nullable Route> routes,
+            LongSupplier clusterId,
+            KnownTypes types,
+            CatalogueEditor editor,
+            BooleanSupplier mayDelete) {
+        this.routes = routes;
+        this.clusterId = clusterId;
+        this.types = types;
+        this.editor = editor;
+        this.mayDelete = mayDelete;
+    }
+
+    void follow(CatalogueState state) {
+        catalogue = state;
+    }
+
+    @Override
+    public long clusterId() {
+        return clusterId.getAsLong();
+    }
+
+    @Override
+    public CatalogueState catalogue() {
+        return catalogue;
+    }
+
+    @Override
+    public void catchUp(Reply<CatalogueState> reply) {
+        editor.catchUp(editor.timing().nanoTime() + editor.timing().electionNanos(), reply);
+    }
+
+    @Override
+    public boolean mayBeDeleted() {
+        return mayDelete.getAsBoolean();
+    }
+
+    @Override
+    public boolean isCreatedAtRunTime(String group, String type) {
+        return !types.plans().containsKey(group) && (type.isEmpty() || types.isRegistered(type));
+    }
+
+    @Override
+    public @Nullable Route routeTo(GroupRow group) {
+        return routes.apply(group);
+    }
+}

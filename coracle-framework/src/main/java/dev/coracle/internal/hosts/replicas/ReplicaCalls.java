@@ -1,0 +1,98 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupCalls;
+import dev.coracle.internal.request.ApplicationQueue;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.function.BooleanSupplier;
+
+/** Serves the calls to a hosted replica. Commands go through the group's queue, since the application's code checks them. */
+public final class ReplicaCalls implements CallHandler {
+    public static final String MEMBERS_FOLLOW_HOSTS =
+            "the members of a hosted group follow its hosts: let a host join, leave or be removed instead";
+
+    private final GroupCalls group;
+    private final NodeSlot node;
+    private final ApplicationQueue queue;
+    private final BooleanSupplier inTransit;
+
+    /** @param inTransit whether the replica may stop at any moment, which would leave the outcome of a relayed request unknown */
+    ReplicaCalls(GroupCalls group, NodeSlot node, ApplicationQueue queue, BooleanSupplier inTransit) {
+        this.group = group;
+        this.node = node;
+        this.inTransit = inTransit;
+        this.queue = queue;
+    }
+
+    /** Whether a kind of call carries a command of the application. */
+    private static boolean isCommand(int kind) {
+        return kind == CallKind.PROPOSE
+                || kind == CallKind.PROPOSE_WITH_INDEX
+                || kind == CallKind.PROPOSE_IN_SESSION
+                || kind == CallKind.PROPOSE_WITH_KEY
+                || kind == CallKind.DELIVER;
+    }
+
+    private static boolean changesMembers(int kind) {
+        return kind == CallKind.REMOVE
+                || kind == CallKind.REMOVE_LOST
+                || kind == CallKind.CHANGE_ROLES
+                || kind == CallKind.CHANGE_MEMBERS
+                || kind == CallKind.JOIN
+                || kind == CallKind.ANNOUNCE;
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return GroupCalls.isEssential(kind);
+    }
+
+    @Override
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        if ((isCommand(kind) || kind == CallKind.QUERY || kind == CallKind.OPEN_SESSION) && inTransit.getAsBoolean()) {
+            responder.answer(TaskCodec.failure(
+                    new Failure(Failure.Kind.NOT_LEADER, node.leader(), "the replica there is being moved")));
+        } else if (isCommand(kind)) {
+            queue.add(new Command(from, kind, request, responder));
+        } else if (from == RawNode.NONE && changesMembers(kind)) {
+            responder.answer(TaskCodec.failure(Replies.refused(MEMBERS_FOLLOW_HOSTS)));
+        } else {
+            group.handle(from, kind, request, responder);
+        }
+    }
+
+    private final class Command implements ApplicationQueue.Task {
+        private final long from;
+        private final int kind;
+        private final byte[] request;
+        private final Responder responder;
+
+        Command(long from, int kind, byte[] request, Responder responder) {
+            this.from = from;
+            this.kind = kind;
+            this.request = request;
+            this.responder = responder;
+        }
+
+        @Override
+        public void run() {
+            try {
+                group.handle(from, kind, request, responder);
+            } catch (RuntimeException | Error e) {
+                responder.unknown("the request failed: " + ApplicationCode.describe(e));
+            }
+        }
+
+        @Override
+        public void abandon() {
+            responder.answer(TaskCodec.failure(Replies.failure(Failure.Kind.OVERLOADED, ApplicationQueue.BLOCKED)));
+        }
+    }
+}

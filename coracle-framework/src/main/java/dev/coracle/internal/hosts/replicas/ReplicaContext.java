@@ -1,0 +1,89 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.effects.leader.Recipients;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.node.Transport;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * A host as one of its replicas sees it.
+ *
+ * @param root the context of the root group, for what all groups have in common
+ * @param assembled supplies the protocol once the replica is assembled
+ * @param network the group's view of the host's network
+ */
+record ReplicaContext(
+        GroupContext root,
+        GroupIdentity identity,
+        DialectRules dialect,
+        Supplier<MembershipProtocol> assembled,
+        RandomGenerator random,
+        GroupStorage storage,
+        GroupContacts contacts,
+        Endpoint network,
+        ResultDecoder results,
+        ReplicaVersions versions,
+        Recipients recipients)
+        implements GroupContext {
+    @Override
+    public MembershipProtocol protocol() {
+        return assembled.get();
+    }
+
+    @Override
+    public Caller caller() {
+        return network;
+    }
+
+    @Override
+    public Transport transport() {
+        return network.transport();
+    }
+
+    @Override
+    public RequireVersionTask.Leader versionRaise() {
+        return versions;
+    }
+
+    @Override
+    public NewcomerCheck newcomers() {
+        return NewcomerCheck.NONE;
+    }
+
+    @Override
+    public List<String> identityWarnings() {
+        return root.identityWarnings();
+    }
+
+    @Override
+    public List<String> certificateWarnings() {
+        return root.certificateWarnings();
+    }
+
+    @Override
+    public Optional<Instant> certificateExpiry() {
+        return root.certificateExpiry();
+    }
+
+    @Override
+    public void disconnect() {
+        network.close();
+    }
+
+    /** The host sends backups, and ends them when it stops. */
+    @Override
+    public void closeBackups() {}
+}

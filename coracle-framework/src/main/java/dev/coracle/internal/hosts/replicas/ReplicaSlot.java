@@ -1,0 +1,503 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.effects.leader.Recipients;
+import dev.coracle.internal.hosts.root.TypeSurvey;
+import dev.coracle.internal.local.FailureAdvice;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.raft.EntryId;
+import dev.coracle.wal.shared.HostStorage;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of one group on this host. It starts, stops and drops the group's replica as the catalogue's row changes. It does
+ * so on a worker of its own, since it calls the application and reads files. Thread-safe.
+ */
+public final class ReplicaSlot {
+    private static final long RESTART_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long START_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final String name;
+    private final long host;
+    private final ReplicaFactory factory;
+    private final HostFiles files;
+    private final Recipients recipients;
+    private final GroupThreads threads;
+    private final World.Worker worker;
+
+    /** Null if this host does not have the group's type. */
+    private final @Nullable GroupPlan plan;
+
+    /** Null until the catalogue has the group. */
+    private volatile @Nullable GroupRow row;
+
+    /** The replica that the files here belong to. Worker only. */
+    private @Nullable ReplicaRow placed;
+
+    /** The last start of {@link #placed}. Invariant: it is replaced only when it is down and has released its files. */
+    private volatile @Nullable StartedReplica started;
+
+    /** Why there is no start, if one was due. */
+    private volatile @Nullable String refusal;
+
+    /** Null unless somebody waits for the next start. Guarded by this. */
+    private @Nullable CompletableFuture<GroupEngine<?, ?, ?>> nextStart;
+
+    /** Whether the catalogue has deleted the group. A successor of its name gets another slot. */
+    private volatile boolean deleted;
+
+    /** After the deletion: completes when the replica is down, with the voters that it knew. */
+    private final CompletableFuture<List<Long>> down = new CompletableFuture<>();
+
+    /** After the deletion: completes when its files are dropped too. */
+    private final CompletableFuture<Done> dropped = new CompletableFuture<>();
+
+    /** The host's route to the group and its client, which end with the slot. Each is created at its first use. */
+    private final AtomicReference<@Nullable Route> route = new AtomicReference<>();
+
+    private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
+
+    /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
+    private boolean closed;
+
+    ReplicaSlot(
+            String name,
+            long host,
+            @Nullable GroupPlan plan,
+            ReplicaFactory factory,
+            HostFiles files,
+            Recipients recipients) {
+        this.name = name;
+        this.host = host;
+        this.plan = plan;
+        this.factory = factory;
+        this.files = files;
+        this.recipients = recipients;
+        threads = factory.threadsOf(name, plan == null ? null : plan.type());
+        worker = threads.threads()
+                .worker("coracle-start-" + name, thrown -> refuse(ApplicationCode.describe(thrown), thrown));
+    }
+
+    /** Called with each state of the catalogue that has the group. */
+    void follow(GroupRow current) {
+        if (!current.equals(row)) {
+            row = current;
+            worker.execute(this::update);
+        }
+    }
+
+    /** Stops the replica for good, and drops it. The future completes when that is done. */
+    CompletableFuture<Done> delete() {
+        deleted = true;
+        worker.execute(this::update);
+        return dropped;
+    }
+
+    CompletableFuture<List<Long>> down() {
+        return down;
+    }
+
+    private void update() {
+        GroupRow current = Objects.requireNonNull(row);
+        boolean ends = deleted;
+        ReplicaRow wanted = ends ? null : current.replicaOn(host);
+        ReplicaRow old = placed;
+        if (old != null && (wanted == null || wanted.memberId() != old.memberId()) && !maybeEnd(old, wanted, ends)) {
+            return;
+        }
+        if (ends) {
+            // The slot may not have got as far as to start a replica that has files from an earlier run.
+            Optional.ofNullable(current.replicaOn(host))
+                    .filter(last -> !last.equals(old))
+                    .ifPresent(this::drop);
+            down.complete(List.of());
+            worker.close();
+            dropped.complete(Done.DONE);
+            return;
+        }
+
+        if (old == null) {
+            // The refusal to create the group is outdated.
+            refusal = null;
+        }
+        placed = wanted;
+        if (wanted != null && started == null && refusal == null) {
+            start(current, wanted);
+        }
+    }
+
+    /**
+     * Stops a replica that the catalogue has forgotten, and drops it if it is down. Otherwise updates again later. The survivor of a
+     * recovery leaves its files to its successor.
+     */
+    private boolean maybeEnd(ReplicaRow old, @Nullable ReplicaRow successor, boolean ends) {
+        StartedReplica last = started;
+        if (last != null) {
+            String reason = ends
+                    ? "its group was deleted"
+                    : successor == null
+                            ? "its group no longer runs on this host"
+                            : "another replica takes its place, as soon as its state machine has returned";
+            last.lifecycle().stop(new StopReason(StopReason.Kind.REMOVED, reason, null));
+            if (ends && last.lifecycle().stopped().isDone()) {
+                down.complete(lastVoters());
+            }
+            CompletableFuture<?> pending = last.lifecycle().stopped().isDone()
+                    ? last.storage().released()
+                    : last.lifecycle().stopped();
+            if (!pending.isDone()) {
+                var unused = pending.whenComplete((done, failure) -> worker.execute(this::update));
+                return false;
+            }
+        }
+        if (successor == null || successor.key() != old.key()) {
+            drop(old);
+        }
+        started = null;
+        refusal = null;
+        return true;
+    }
+
+    private synchronized void drop(ReplicaRow replica) {
+        if (!closed) {
+            files.drop(replica.key());
+        }
+    }
+
+    private void start(GroupRow current, ReplicaRow wanted) {
+        if (plan == null) {
+            refusal = TypeSurvey.MISSING_TYPE + " \"" + current.traits().type()
+                    + "\". Declare the group, and start the host again; its files are kept";
+            return;
+        }
+        if (current.seedOf(wanted) != null && files.extent(wanted.key()).lastIndex() == 0) {
+            refuse(
+                    "the log from which the group was restored is gone, since this host has stopped meanwhile. Repeat the restore",
+                    null);
+            return;
+        }
+        Settings<?, ?, ?> settings;
+        try {
+            settings = ApplicationCode.call(Supplier::get, plan.replicas());
+        } catch (ApplicationCode.FailedException e) {
+            refuse("its state machine or a listener cannot be created: " + e.getMessage(), e.thrown());
+            return;
+        }
+        String conflict =
+                current.traits().conflict(new GroupTraits(plan.type().name(), settings.kind, settings.isOnDisk()));
+        if (conflict != null) {
+            refuse("the group " + conflict, null);
+            return;
+        }
+        synchronized (this) {
+            if (!closed) {
+                StartedReplica replica =
+                        factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
+                started = replica;
+                announceStart();
+                var unused = replica.lifecycle().stopped().thenAccept(this::restartIfTemporary);
+            }
+        }
+    }
+
+    /** A supervisor would restart a single member that has failed in this way. Nobody does that for a replica. */
+    private void restartIfTemporary(StopReason reason) {
+        if (FailureAdvice.isTemporary(reason)) {
+            worker.schedule(() -> restart(new CompletableFuture<>()), RESTART_PAUSE_NANOS);
+        }
+    }
+
+    /** Completes with the replica that runs now, or else with the next that starts. */
+    public synchronized CompletableFuture<GroupEngine<?, ?, ?>> whenRunning() {
+        CompletableFuture<GroupEngine<?, ?, ?>> future =
+                Objects.requireNonNullElseGet(nextStart, CompletableFuture::new);
+        nextStart = future;
+        announceStart();
+        return future;
+    }
+
+    private void announceStart() {
+        GroupEngine<?, ?, ?> engine = running();
+        if (nextStart != null && engine != null) {
+            nextStart.complete(engine);
+            nextStart = null;
+        }
+    }
+
+    /** Records why the group will not be created, unless it exists. */
+    void refuseIfMissing(String reason) {
+        worker.execute(() -> {
+            if (row == null) {
+                refusal = reason;
+            }
+        });
+    }
+
+    /** Records and logs why the replica does not start. */
+    private void refuse(String reason, @Nullable Throwable cause) {
+        refusal = reason;
+        new MemberLog(name).error("its replica does not start: {}", reason, cause);
+    }
+
+    /** Starts the replica again if it has stopped. Completes with the reason why it does not run, if there is one. */
+    public CompletableFuture<Optional<String>> restart() {
+        CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
+        var unused = dropped.thenRun(() -> outcome.complete(Optional.of(whyNotRunning())));
+        worker.execute(() -> restart(outcome));
+        return outcome;
+    }
+
+    private void restart(CompletableFuture<Optional<String>> outcome) {
+        StartedReplica last = started;
+        if (last != null && last.lifecycle().hasStopped()) {
+            if (!last.lifecycle().stopped().isDone()) {
+                var unused = last.lifecycle().stopped().thenRun(() -> worker.execute(() -> restart(outcome)));
+                return;
+            }
+            if (!last.storage().released().isDone()) {
+                outcome.complete(Optional.of("the state machine of \"" + name
+                        + "\" hangs, and may still write to its files; wait until it returns, or restart the process"));
+                return;
+            }
+            started = null;
+        }
+        if (row != null) {
+            refusal = null;
+            update();
+        }
+        var unused = after(StartedReplica::restored)
+                .thenRun(() -> outcome.complete(running() == null ? Optional.of(whyNotRunning()) : Optional.empty()));
+    }
+
+    /** Completes when the replica that the last row wants here has restored its snapshot, or will not. */
+    public CompletableFuture<?> whenStarted() {
+        CompletableFuture<Done> reached = new CompletableFuture<>();
+        worker.execute(() -> awaitStart(reached));
+        return CompletableFuture.anyOf(reached, dropped);
+    }
+
+    private void awaitStart(CompletableFuture<Done> reached) {
+        ReplicaRow wanted = replicaRow();
+        StartedReplica last = started;
+        if (wanted == null || (placed != null && placed.memberId() == wanted.memberId())) {
+            var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(Done.DONE));
+        } else if (last != null
+                && last.lifecycle().stopped().isDone()
+                && !last.storage().released().isDone()) {
+            // The machine of its predecessor hangs.
+            reached.complete(Done.DONE);
+        } else {
+            worker.schedule(() -> awaitStart(reached), START_POLL_NANOS);
+        }
+    }
+
+    /** Completes when the rows so far have been followed, and the replica, if there is one, has reached a stage. */
+    CompletableFuture<Done> after(Function<StartedReplica, CompletableFuture<?>> stage) {
+        CompletableFuture<Done> reached = new CompletableFuture<>();
+        worker.execute(() -> {
+            StartedReplica last = started;
+            if (last == null) {
+                reached.complete(Done.DONE);
+            } else {
+                var unused = stage.apply(last).thenRun(() -> reached.complete(Done.DONE));
+            }
+        });
+        return reached;
+    }
+
+    /** Stops the replica for good. The future completes when it is down. */
+    synchronized CompletableFuture<?> close(StopReason reason) {
+        closed = true;
+        worker.close();
+        StartedReplica last = started;
+        if (last == null) {
+            return CompletableFuture.completedFuture(Done.DONE);
+        }
+        last.lifecycle().stop(reason);
+        return last.lifecycle().stopped();
+    }
+
+    /** The replica; null unless it runs. */
+    public @Nullable GroupEngine<?, ?, ?> running() {
+        StartedReplica last = started;
+        return last == null || last.lifecycle().hasStopped() ? null : last.engine();
+    }
+
+    /** The replica; null unless it runs, or if it is {@linkplain #isInTransit in transit}. */
+    public @Nullable GroupEngine<?, ?, ?> serving() {
+        return isInTransit() ? null : running();
+    }
+
+    /** Whether the replica is being moved here or away, and does not lead. It may then lag, or stop at any moment. */
+    private boolean isInTransit() {
+        GroupRow current = row;
+        return current != null && current.isMoving(host) && !leads();
+    }
+
+    boolean leads() {
+        GroupEngine<?, ?, ?> engine = running();
+        return engine != null && engine.node().leader() == engine.node().id();
+    }
+
+    public boolean lacksType() {
+        return plan == null;
+    }
+
+    /** False if the group runs on other hosts only. */
+    public boolean concernsHost() {
+        GroupRow current = row;
+        return current == null || current.concerns(host);
+    }
+
+    /** What the node of the last start has published last; null if none has run. */
+    @Nullable
+    NodeView lastView() {
+        StartedReplica last = started;
+        GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
+        RaftNode node = engine == null ? null : engine.node().get();
+        return node == null ? null : node.view();
+    }
+
+    /** The member ids of the voters in that view. */
+    List<Long> lastVoters() {
+        NodeView view = lastView();
+        return view == null ? List.of() : view.configuration().voters();
+    }
+
+    /** What a recovery needs to know. */
+    public ReplicaFacts facts() {
+        GroupRow current = row;
+        ReplicaRow replica = replicaRow();
+        NodeView view = lastView();
+        return current == null || replica == null
+                ? ReplicaFacts.NONE
+                : new ReplicaFacts(
+                        current.clusterId(),
+                        mayBeDamaged(),
+                        view == null ? 0 : view.term(),
+                        new EntryId(files.lastTerm(replica.key()), storedLog().lastIndex()),
+                        lastVoters(),
+                        "");
+    }
+
+    /** The host's way to the group's leader, for its own requests. */
+    Route route(Supplier<Route> newRoute) {
+        return once(route, newRoute);
+    }
+
+    /** The application's client of the group, which is created at its first use. */
+    public Object client(Supplier<Object> newClient) {
+        return once(client, newClient);
+    }
+
+    private static <T> T once(AtomicReference<@Nullable T> place, Supplier<T> factory) {
+        if (place.get() == null) {
+            place.compareAndSet(null, factory.get());
+        }
+        return Objects.requireNonNull(place.get());
+    }
+
+    public boolean isDeleted() {
+        return deleted;
+    }
+
+    /** Whether the replica has stopped for a reason that may lie in its files. */
+    boolean mayBeDamaged() {
+        StartedReplica last = started;
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        return reason != null && FailureAdvice.suspectsFiles(reason);
+    }
+
+    /** Whether the catalogue wants a replica here, and is not still moving it. */
+    boolean isPlaced() {
+        GroupRow current = row;
+        ReplicaRow replica = replicaRow();
+        return current != null && replica != null && !replica.leaving() && !current.isMoving(host);
+    }
+
+    HostStorage.Extent storedLog() {
+        ReplicaRow replica = replicaRow();
+        return replica == null ? HostStorage.Extent.EMPTY : files.extent(replica.key());
+    }
+
+    private @Nullable ReplicaRow replicaRow() {
+        GroupRow current = row;
+        return current == null ? null : current.replicaOn(host);
+    }
+
+    /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
+    public @Nullable String whyStopped() {
+        StartedReplica last = started;
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        if (reason == null) {
+            return refusal;
+        }
+        // The text may advise to replace the member, which here would be a whole host.
+        return FailureAdvice.suspectsFiles(reason)
+                ? reason.text() + ". On a host, `cluster repair " + name + " --on " + host
+                        + "` replaces this replica alone"
+                : reason.text();
+    }
+
+    /** Why there is no {@link #running} replica, as a sentence that names the group. */
+    public String whyNotRunning() {
+        if (deleted) {
+            return GroupNames.deleted(name);
+        }
+        String stopped = whyStopped();
+        if (stopped != null) {
+            return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
+        }
+        GroupRow current = row;
+        if (current == null) {
+            return "the group \"" + name
+                    + "\" has not been created yet, which needs a majority of the hosts with its type";
+        }
+        if (!current.concerns(host)) {
+            return "this host has no replica of \"" + name + "\", which runs on the hosts " + current.hosts(false);
+        }
+        return current.replicaOn(host) == null
+                ? "this host has no replica of \"" + name + "\" until it is a voter"
+                : "the replica of \"" + name + "\" on this host is starting";
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** The name of the group's type, as recorded or declared. */
+    public String type() {
+        GroupRow current = row;
+        return current != null
+                ? current.traits().type()
+                : Objects.requireNonNull(plan).type().name();
+    }
+
+    public @Nullable GroupRow row() {
+        return row;
+    }
+
+    GroupThreads threads() {
+        return threads;
+    }
+}

@@ -1,0 +1,69 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.StateMachine;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.Stores;
+import dev.coracle.node.StorageException;
+import java.util.concurrent.CompletableFuture;
+
+/** The storage of one start of a hosted replica. The catalogue records its membership, so it keeps no facts of its own. */
+final class ReplicaStorage implements GroupStorage {
+    private final HostFiles host;
+    private final GroupRow row;
+    private final ReplicaRow replica;
+    private final StateMachine<?, ?> applied;
+
+    private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(Done.DONE);
+
+    ReplicaStorage(HostFiles host, GroupRow row, ReplicaRow replica, StateMachine<?, ?> applied) {
+        this.host = host;
+        this.row = row;
+        this.replica = replica;
+        this.applied = applied;
+    }
+
+    @Override
+    public Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException {
+        return host.open(replica, row.seedOf(replica), applied, machine, member);
+    }
+
+    @Override
+    public void markRunning(Stores stores, long term) {}
+
+    /** Every replica that stays is to vote. */
+    @Override
+    public boolean awaitsVote() {
+        return true;
+    }
+
+    @Override
+    public void markPromoted() {}
+
+    @Override
+    public void markLeft() {}
+
+    @Override
+    public void onUndecodableData() {
+        host.onUndecodableData(row.traits().type());
+    }
+
+    @Override
+    public void keepLockedUntil(CompletableFuture<?> filesReleased) {
+        released = filesReleased;
+        host.keepLockedUntil(filesReleased);
+    }
+
+    /** After the stop: completes when the machine writes to its files no more. */
+    CompletableFuture<?> released() {
+        return released;
+    }
+
+    @Override
+    public long usableBytes() {
+        return host.usableBytes();
+    }
+}

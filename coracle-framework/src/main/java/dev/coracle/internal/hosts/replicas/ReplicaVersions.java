@@ -1,0 +1,61 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Reply;
+import java.util.OptionalLong;
+
+/**
+ * The versions of a hosted group. The root group's requirement holds for all groups, and the catalogue fixes whether a group's
+ * machines are on disk.
+ *
+ * @param rootGate raises the root group's requirement
+ */
+record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
+        implements GroupVersions, RequireVersionTask.Leader {
+    @Override
+    public Version required() {
+        return hosts.required().max(Version.ofHosts(own.onDisk()));
+    }
+
+    @Override
+    public int lowestApplicationVersion() {
+        return hosts.lowestApplicationVersion();
+    }
+
+    /** Only machines on disk ask, to learn whether the others are on disk too. */
+    @Override
+    public boolean isMajorityKnown() {
+        return true;
+    }
+
+    @Override
+    public OptionalLong anyOnHeap() {
+        return OptionalLong.empty();
+    }
+
+    /** Every host has the levels up to that of hosts. */
+    @Override
+    public void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        if (Version.ofHosts(false).covers(needed)) {
+            send.run();
+        } else {
+            hosts.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
+        }
+    }
+
+    @Override
+    public void require(Version needed, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        if (needed.hasCheckpointsUnlike(own)) {
+            reply.failed(Replies.refused("the command needs " + needed + ", and the group has " + own.shortOf(needed)));
+        } else {
+            Version ofHosts = new Version(needed.level(), false, needed.application());
+            rootGate.pass(ofHosts, deadlineNanos, reply, () -> reply.done(Done.DONE));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.catalogue.Arrangement;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.hosts.planner.Planner;
+import dev.coracle.internal.hosts.planner.Survey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Chooses the hosts of declared groups that have a number of replicas. A majority of the hosts must have their type and room.
+ *
+ * @param replicas by the name of the type
+ */
+record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) implements Drafter {
+    @Override
+    public void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next) {
+        survey.ask(answers -> next.accept(draft(state, missing, answers)));
+    }
+
+    private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, Survey answers) {
+        List<Long> silent = answers.silent();
+        if (!silent.isEmpty() && !state.hasAssignments()) {
+            // The cluster's level can only rise with all of them.
+            return new Draft(
+                    null,
+                    Map.of(),
+                    "the first group with a number of replicas needs all hosts, and these do not answer or run an older Coracle: "
+                            + silent,
+                    false);
+        }
+        Planner planner = new Planner(state, answers, Set.of());
+        List<Declaration> possible = new ArrayList<>();
+        Map<String, Arrangement> arrangements = new TreeMap<>();
+        Map<String, List<Long>> lacking = new TreeMap<>();
+        String reason = "";
+        boolean needsHosts = false;
+        for (Declaration declared : missing.declarations()) {
+            String type = declared.traits().type();
+            List<Long> without = state.hosts().stream()
+                    .filter(host -> answers.lacks(host, type))
+                    .toList();
+            if (planner.takers(type).size() > state.hosts().size() / 2) {
+                try {
+                    arrangements.putAll(planner.place(declared, Objects.requireNonNull(replicas.get(type))));
+                    possible.add(declared);
+                } catch (IllegalArgumentException full) {
+                    reason = full.getMessage() + ". Add hosts";
+                    needsHosts = true;
+                }
+            } else if (without.isEmpty()) {
+                reason = "too few hosts can take \"" + declared.name() + "\": " + planner.refusals(type, List.of());
+            } else {
+                lacking.put(type, without);
+            }
+        }
+        CatalogueCommand command =
+                new CatalogueCommand.Place(new CatalogueCommand.Declare(possible, missing.seed()), arrangements);
+        return new Draft(possible.isEmpty() ? null : command, lacking, reason, needsHosts);
+    }
+}

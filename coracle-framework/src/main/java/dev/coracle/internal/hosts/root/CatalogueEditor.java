@@ -1,0 +1,180 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the changes of the catalogue that somebody has asked for. Thread-safe; it calls back on the root group's worker. */
+public final class CatalogueEditor {
+    /** Decides by a catalogue that is up to date. */
+    public interface Decision {
+        /**
+         * Returns null if nothing is left to do. It is asked again if the command was outdated, or its outcome is unknown.
+         *
+         * @throws IllegalArgumentException to refuse the request
+         */
+        @Nullable
+        CatalogueCommand decide(CatalogueState state, Survey answers);
+    }
+
+    private final Supplier<CatalogueState> catalogue;
+    private final NodeSlot root;
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final HostSurvey survey;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    CatalogueEditor(
+            Supplier<CatalogueState> catalogue,
+            NodeSlot root,
+            CommandSender<CatalogueCommand, String> commands,
+            HostSurvey survey,
+            World.Worker worker,
+            RequestTimer timer,
+            Timing timing) {
+        this.catalogue = catalogue;
+        this.root = root;
+        this.commands = commands;
+        this.survey = survey;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    public CatalogueState state() {
+        return catalogue.get();
+    }
+
+    public Timing timing() {
+        return timing;
+    }
+
+    /** Runs a task on the worker. It is dropped if the host stops, so each request needs {@link #bounded}. */
+    public void schedule(Runnable task, long delayNanos) {
+        worker.schedule(task, delayNanos);
+    }
+
+    /** A reply that passes on its first outcome, and fails at a deadline or when the host stops. */
+    public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
+        CompletableFuture<Runnable> outcome = new CompletableFuture<>();
+        var unused = outcome.thenAccept(Runnable::run);
+        Reply<T> once = Replies.of(
+                result -> outcome.complete(() -> reply.done(result)),
+                failure -> outcome.complete(() -> reply.failed(failure)));
+        if (root.hasStopped()) {
+            once.failed(root.notRunning());
+        }
+        timer.schedule(
+                () -> once.failed(Replies.failure(
+                        Failure.Kind.TIMED_OUT,
+                        (root.hasStopped() ? "the host has stopped" : "the hosts have not finished in time")
+                                + "; repeat the request")),
+                Math.max(0, deadlineNanos - timing.nanoTime()));
+        return once;
+    }
+
+    /** Succeeds when this host's catalogue has all changes that were made before the call. Fails without a majority of the hosts. */
+    public void catchUp(long deadlineNanos, Reply<CatalogueState> reply) {
+        RaftNode node = root.get();
+        if (root.hasStopped()) {
+            reply.failed(root.notRunning());
+        } else if (node == null) {
+            // The other first hosts have not confirmed this one yet.
+            retry(deadlineNanos, reply, root.notRunning());
+        } else {
+            Failure alone = Replies.failure(
+                    Failure.Kind.NO_LEADER, Ids.nameOf(root.id()) + " reaches no majority of the hosts");
+            node.read(
+                    deadlineNanos,
+                    Replies.of(
+                            index -> worker.execute(() -> reply.done(state())),
+                            failure -> worker.execute(() -> retry(deadlineNanos, reply, alone))));
+        }
+    }
+
+    private void retry(long deadlineNanos, Reply<CatalogueState> reply, Failure otherwise) {
+        if (deadlineNanos - timing.nanoTime() > timing.tickNanos()) {
+            worker.schedule(() -> catchUp(deadlineNanos, reply), timing.tickNanos());
+        } else {
+            reply.failed(otherwise);
+        }
+    }
+
+    /** Asks all hosts. An exception of {@code next} refuses the request. */
+    void survey(Reply<?> reply, Consumer<Survey> next) {
+        survey.ask(answers -> {
+            try {
+                next.accept(answers);
+            } catch (RuntimeException impossible) {
+                reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
+            }
+        });
+    }
+
+    /** Replies with a catalogue that has the change. */
+    public void change(long deadlineNanos, Decision decision, Reply<CatalogueState> reply) {
+        long leftNanos = deadlineNanos - timing.nanoTime();
+        if (leftNanos <= 0) {
+            reply.failed(
+                    Replies.failure(Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; repeat the request"));
+            return;
+        }
+        catchUp(
+                deadlineNanos - leftNanos / 4,
+                Replies.onDone(
+                        reply,
+                        current -> survey(reply, answers -> {
+                            CatalogueState state = state();
+                            CatalogueCommand command = decision.decide(state, answers);
+                            if (command == null) {
+                                reply.done(state);
+                            } else {
+                                propose(command, deadlineNanos, reply, tried -> change(deadlineNanos, decision, tried));
+                            }
+                        })));
+    }
+
+    private void propose(
+            CatalogueCommand command,
+            long deadlineNanos,
+            Reply<CatalogueState> reply,
+            Consumer<Reply<CatalogueState>> again) {
+        Reply<CatalogueState> inDoubt = Replies.of(
+                reply::done,
+                failure -> reply.failed(
+                        Replies.failure(Failure.Kind.UNKNOWN, failure.text() + ". An earlier try may have succeeded")));
+        commands.proposeOwn(
+                command,
+                Replies.of(
+                        result -> {
+                            if (result.equals(Catalogue.ACCEPTED)) {
+                                catchUp(deadlineNanos, inDoubt);
+                            } else {
+                                worker.schedule(() -> again.accept(reply), timing.tickNanos() / 20);
+                            }
+                        },
+                        failure -> {
+                            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+                                worker.schedule(() -> again.accept(inDoubt), timing.tickNanos());
+                            } else {
+                                reply.failed(failure);
+                            }
+                        }));
+    }
+}

@@ -1,0 +1,50 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.node.Clock;
+import dev.coracle.node.RaftNode;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Passes on the states of the catalogue that a host may act on.
+ *
+ * <p>Invariant: no state is older than one that was passed on before, in this run or an earlier one. Otherwise the host could
+ * drop a replica that it has to keep, or start an empty one under the id of one that it has dropped. The root group applies only
+ * entries whose commit is durable, so it is enough to wait for the replay, which needs no other host.
+ */
+final class CatalogueFeed {
+    private final Catalogue catalogue;
+    private final World.Worker worker;
+    private final Consumer<CatalogueState> listener;
+    private final AtomicBoolean due = new AtomicBoolean();
+
+    CatalogueFeed(Catalogue catalogue, World.Worker worker, Consumer<CatalogueState> listener) {
+        this.catalogue = catalogue;
+        this.worker = worker;
+        this.listener = listener;
+    }
+
+    void start(RaftNode root, Clock clock) {
+        // Without a deadline, the read fails only if the node stops, which is reported separately.
+        root.readAt(
+                root.view().commit(),
+                clock.nanoTime() + Long.MAX_VALUE / 2,
+                Replies.onDone(Replies.ignored(), index -> {
+                    catalogue.addListener(this::changed);
+                    changed();
+                }));
+    }
+
+    private void changed() {
+        if (due.compareAndSet(false, true)) {
+            worker.execute(() -> {
+                due.set(false);
+                listener.accept(catalogue.state());
+            });
+        }
+    }
+}

@@ -1,0 +1,282 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.members.Balancing;
+import dev.coracle.internal.hosts.members.ChangeReports;
+import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.hosts.members.HostedRules;
+import dev.coracle.internal.hosts.planner.HostProfile;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Assembles the parts by which one host's groups follow the catalogue, and passes its changes on to them. Thread-safe. */
+public final class Placement {
+    private final Catalogue catalogue;
+    private final NodeSlot root;
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final MemberResources resources;
+    private final ChangeReports reports;
+    private final TypeSurvey types;
+    private final AssignmentDrafter assignments;
+    private final Mover mover;
+    private final CatalogueEditor editor;
+    private final GroupContext context;
+    private final Supplier<Membership> hosts;
+    private final Succession succession;
+
+    /** Tells apart the cluster ids of the groups of different clusters. */
+    private final long seed;
+
+    /** The protocols of the replicas that run. */
+    private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
+
+    private final List<Declarer> declarers = new CopyOnWriteArrayList<>();
+
+    /** The last state that the host has acted on; null during the replay. Used only by the root group's worker. */
+    private @Nullable CatalogueState state;
+
+    /**
+     * @param resources those of the root group
+     * @param replicas the number of replicas of each of this host's types that has one, by the name of the type
+     * @param profile describes this host
+     */
+    public Placement(
+            Catalogue catalogue,
+            GroupEngine<CatalogueCommand, String, ?> root,
+            MemberResources resources,
+            Map<String, Integer> replicas,
+            Supplier<HostProfile> profile) {
+        this.catalogue = catalogue;
+        this.root = root.node();
+        this.commands = root.commands();
+        this.resources = resources;
+        reports = new ChangeReports(root.route(), resources.worker, resources.timing);
+        long id = this.root.id();
+        types = new TypeSurvey(
+                id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
+        hosts = root.replica()::membership;
+        context = root.context();
+        HostSurvey survey = new HostSurvey(
+                id, profile, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
+        assignments = new AssignmentDrafter(survey, replicas);
+        editor = new CatalogueEditor(
+                catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
+        mover = new Mover(
+                catalogue::state,
+                this.root,
+                commands,
+                survey,
+                editor,
+                hosts,
+                resources.worker,
+                resources.timing,
+                !replicas.isEmpty());
+        succession = new Succession(
+                id,
+                root.settings().replaces,
+                hosts,
+                catalogue::state,
+                root.route(),
+                resources.worker,
+                resources.timing);
+        seed = root.context().random().nextLong();
+    }
+
+    /**
+     * Begins to follow the catalogue. Called once, when the root group's node runs.
+     *
+     * @param host starts and drops replicas, on the root group's worker. It must act on no other state; see {@link CatalogueFeed}
+     */
+    public void start(Consumer<CatalogueState> host) {
+        new CatalogueFeed(catalogue, resources.worker, current -> {
+                    boolean isUrgent = state == null || concernsMoves(state, current);
+                    state = current;
+                    host.accept(current);
+                    protocols.forEach(this::update);
+                    declarers.forEach(declarer -> declarer.onState(current));
+                    mover.onState(current, isUrgent);
+                })
+                .start(Objects.requireNonNull(root.get()), resources.timing.clock());
+        resources.worker.execute(succession::watch);
+    }
+
+    private static boolean concernsMoves(CatalogueState before, CatalogueState after) {
+        return !before.hosts().equals(after.hosts())
+                || before.paused() != after.paused()
+                || after.groups().changedSince(before.groups()).stream()
+                        .anyMatch(name -> before.group(name) != null && after.group(name) != null);
+    }
+
+    public CatalogueEditor editor() {
+        return editor;
+    }
+
+    /** Tells the catalogue that this host's replica of a deleted group has stopped for good. */
+    public void report(CatalogueCommand.Dropped.Stop drop) {
+        reports.add(drop);
+    }
+
+    public CatalogueState catalogue() {
+        return catalogue.state();
+    }
+
+    public Mover mover() {
+        return mover;
+    }
+
+    /** Completes when the host that this one replaces, if any, has been removed. */
+    public CompletableFuture<Done> replacedHostRemoved() {
+        return succession.done();
+    }
+
+    private void update(HostedMembership protocol) {
+        GroupRow row = state == null ? null : state.group(protocol.row().name());
+        if (row != null && row.clusterId() == protocol.row().clusterId()) {
+            protocol.onRow(row);
+        }
+    }
+
+    /**
+     * Creates the declared groups that do not exist. If all exist, this needs no other host.
+     *
+     * @return a future that completes with {@link Catalogue#ACCEPTED} once the host has seen them all, or with the reason why they
+     *     are refused. It fails only if the root group stops
+     */
+    public CompletableFuture<String> declare(List<Declaration> declarations) {
+        Map<Boolean, List<Declaration>> assigned = declarations.stream()
+                .collect(Collectors.partitioningBy(declared ->
+                        assignments.replicas().containsKey(declared.traits().type())));
+        CompletableFuture<String> onEveryHost = declare(assigned.getOrDefault(false, List.of()), types);
+        List<Declaration> others = assigned.getOrDefault(true, List.of());
+        return others.isEmpty()
+                ? onEveryHost
+                : onEveryHost.thenCombine(
+                        declare(others, assignments),
+                        (first, second) -> first.equals(Catalogue.ACCEPTED) ? second : first);
+    }
+
+    private CompletableFuture<String> declare(List<Declaration> declarations, Drafter drafter) {
+        Declarer declarer = new Declarer(
+                new CatalogueCommand.Declare(declarations, seed),
+                commands,
+                drafter,
+                resources.worker,
+                resources.timing);
+        declarers.add(declarer);
+        resources.worker.execute(() -> {
+            if (state != null) {
+                declarer.onState(state);
+            }
+        });
+        var unused = resources
+                .lifecycle
+                .stopped()
+                .thenAccept(reason -> declarer.outcome()
+                        .completeExceptionally(new IllegalStateException("the host has stopped: " + reason.text())));
+        return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
+    }
+
+    /** Completes when a declaration so far waits for other hosts to get its types. */
+    public CompletableFuture<?> declarationBlocked() {
+        return CompletableFuture.anyOf(declarers.stream().map(Declarer::blocked).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Whether declared groups of a type wait until more hosts have that type. */
+    public boolean othersLack(String type) {
+        return declarers.stream().anyMatch(declarer -> declarer.othersLack(type));
+    }
+
+    /** Why declared groups do not exist yet, and on the hosts' leader, which groups still need a host that no longer votes. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        declarers.forEach(declarer -> warnings.addAll(declarer.warnings()));
+        if (root.leader() == root.id()) {
+            warnings.addAll(mover.warnings());
+            for (long learner : hosts.get().configuration().learners()) {
+                // The mover knows whether an assigned group is merely being moved.
+                List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
+                        .filter(row -> row.assignment() == null)
+                        .toList();
+                if (!groups.isEmpty()) {
+                    warnings.add(RootRules.notReleased(learner, groups)
+                            + ". Repair those groups. If its files are gone, remove it as lost");
+                }
+            }
+        }
+        return warnings;
+    }
+
+    /** The rules of a hosted group's leader. */
+    public LeaderRules rules(GroupRow row) {
+        return new HostedRules(catalogue, row.name(), row.clusterId());
+    }
+
+    /** Creates a replica's protocol, which follows the catalogue until the replica stops. */
+    public HostedMembership protocol(GroupRow row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
+        HostedMembership protocol = new HostedMembership(
+                row,
+                group.node(),
+                group.replica(),
+                group::taskContext,
+                group.route(),
+                group.newPromotion(0),
+                reports,
+                groupResources.worker,
+                groupResources.timing);
+        protocols.add(protocol);
+        var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
+        // The row may have changed since the host decided to start the replica.
+        resources.worker.execute(() -> update(protocol));
+        return protocol;
+    }
+
+    /** Spreads the leaders of all groups evenly over the hosts that keep up. Replies how many have moved. */
+    public void balanceLeaders(long deadlineNanos, Reply<Integer> reply) {
+        List<Long> others = catalogue.state().hasAssignments()
+                ? hosts.get().table().members().keySet().stream()
+                        .filter(id -> id != root.id())
+                        .toList()
+                : List.of();
+        List<HostedMembership> own = protocols.stream()
+                .filter(group -> group.row().assignment() == null || group.leads())
+                .toList();
+        if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
+            reply.failed(Replies.refused(Ids.nameOf(root.id()) + " runs no replica; ask a host that votes"));
+            return;
+        }
+        Balancing balancing = new Balancing(own.size() + others.size(), reply);
+        balancing.balance(own, deadlineNanos);
+        others.forEach(id -> balancing.ask(context, id, deadlineNanos - resources.timing.nanoTime()));
+    }
+
+    /** The same for another host's request: only for the assigned groups that this one leads. */
+    public void balanceOwnLeaders(long deadlineNanos, Reply<Integer> reply) {
+        List<HostedMembership> own = protocols.stream()
+                .filter(group -> group.row().assignment() != null && group.leads())
+                .toList();
+        new Balancing(own.size(), reply).balance(own, deadlineNanos);
+    }
+}

@@ -1,0 +1,154 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Assignment;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.membership.NativeLeaderRules;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of the leader of a host's root group. Its check of the majority protects no other group, so a host is released only
+ * when every group has removed its replica there, after a check of its own.
+ */
+public final class RootRules extends NativeLeaderRules {
+    /** The time that a wait leaves for a last try, whose failure is final. Otherwise a timeout would replace its reason. */
+    private static final long LAST_TRY_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
+
+    private static final int MAX_NAMED_GROUPS = 5;
+
+    private static final int GROUPS_PER_TIMEOUT = 32;
+
+    private final Catalogue catalogue;
+
+    public RootRules(Catalogue catalogue) {
+        this.catalogue = catalogue;
+    }
+
+    /** How long the removal of a host may take. Each group changes its members twice, and may have to move its leader. */
+    public static Duration removalTimeout(Duration requestTimeout, int groups) {
+        return requestTimeout.compareTo(PendingRequests.MAX_TIMEOUT) > 0
+                ? requestTimeout
+                : requestTimeout.multipliedBy(1 + groups / GROUPS_PER_TIMEOUT);
+    }
+
+    @Override
+    public @Nullable String additionRefusal(long id, String address, Membership members) {
+        int hosts = members.table().members().size();
+        if (hosts >= CatalogueState.MAX_HOSTS
+                && !members.configuration().contains(id)
+                && catalogue.state().hasAssignments()) {
+            return "hosts: the cluster has " + hosts + ", and groups are placed on at most " + CatalogueState.MAX_HOSTS
+                    + "; remove one first";
+        }
+        return id == ReplicaRow.hostOf(id)
+                ? super.additionRefusal(id, address, members)
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaRow.MAX_HOST_ID + " for a host";
+    }
+
+    @Override
+    public boolean releasesVoters() {
+        return true;
+    }
+
+    @Override
+    public @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
+        CatalogueState state = catalogue.state();
+        for (long id : ids) {
+            for (GroupRow row : state.groupsOn(id)) {
+                Assignment assignment = row.assignment();
+                if (assignment != null && assignment.replicas() > remainingVoters.size()) {
+                    return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
+                            + Ids.nameOf(id) + " there would be " + remainingVoters.size()
+                            + ". Add a host first, or give its type fewer replicas. If the host's files are gone, remove it as lost";
+                } else if (assignment != null && state.paused()) {
+                    return "moves are paused, so " + Ids.nameOf(id) + " cannot give up its replicas; resume them first";
+                }
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
+        long leftNanos = Math.max(0, deadlineNanos - local.clock().nanoTime());
+        Release release = new Release(ids, reply);
+        catalogue.addListener(release);
+        release.run();
+        if (!release.ended.get()) {
+            boolean last = leftNanos < 2 * LAST_TRY_NANOS;
+            Failure.Kind kind = last ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
+            local.timer().schedule(() -> release.expire(kind), last ? leftNanos / 2 : leftNanos - LAST_TRY_NANOS);
+        }
+    }
+
+    /** One wait, which looks at the catalogue whenever that changes. */
+    private final class Release implements Runnable {
+        private final List<Long> hosts;
+        private final Reply<Done> reply;
+        private final AtomicBoolean ended = new AtomicBoolean();
+
+        Release(List<Long> hosts, Reply<Done> reply) {
+            this.hosts = hosts;
+            this.reply = reply;
+        }
+
+        @Override
+        public void run() {
+            CatalogueState state = catalogue.state();
+            for (long host : hosts) {
+                if (state.hosts().contains(host) && maybeEnd()) {
+                    reply.failed(Replies.refused("another request has promoted " + Ids.nameOf(host) + " meanwhile"));
+                }
+            }
+            if (hosts.stream().allMatch(host -> state.groupsOn(host).isEmpty()) && maybeEnd()) {
+                reply.done(Done.DONE);
+            }
+        }
+
+        void expire(Failure.Kind kind) {
+            CatalogueState state = catalogue.state();
+            for (long host : hosts) {
+                List<GroupRow> groups = state.groupsOn(host);
+                if (!groups.isEmpty() && maybeEnd()) {
+                    reply.failed(Replies.failure(kind, stillNeeded(host, groups)));
+                }
+            }
+            run();
+        }
+
+        private boolean maybeEnd() {
+            catalogue.removeListener(this);
+            return ended.compareAndSet(false, true);
+        }
+    }
+
+    private static String stillNeeded(long host, List<GroupRow> groups) {
+        return notReleased(host, groups)
+                + ". Keep it running, and repeat the request; `cluster placement` shows the moves. If a group cannot do without that replica,"
+                + " repair its other replicas or add a host; or promote " + Ids.nameOf(host) + " to keep it."
+                + " If its files are gone, remove it as lost";
+    }
+
+    static String notReleased(long host, List<GroupRow> groups) {
+        String names =
+                groups.stream().limit(MAX_NAMED_GROUPS).map(GroupRow::name).collect(Collectors.joining(", "));
+        String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
+        return Ids.nameOf(host) + " is a learner now, but these groups have not given up their replicas there yet: "
+                + names + more;
+    }
+}

@@ -1,0 +1,116 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.LogStoreFactory;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.ShapeFile;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.Stores;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.MemoryLogStore;
+import dev.coracle.node.MemorySnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.WalLogStore;
+import dev.coracle.wal.WalOptions;
+import java.util.concurrent.CompletableFuture;
+
+/** The storage of the root group: the data directory itself. */
+record DirectoryStorage(
+        Settings<?, ?, ?> settings, World world, DataDirectory directory, ShapeFile shape, Hosting hosting)
+        implements GroupStorage {
+    /** The capacity of an in-memory log, as a multiple of the size that the node retains. */
+    private static final int MEMORY_CAPACITY_FACTOR = 4;
+
+    /** The allowance for entries in flight, which is added to the retained size. */
+    private static final long IN_FLIGHT_BYTES = 64 << 20;
+
+    private static final long MAX_BYTES = 1L << 50;
+
+    @Override
+    public Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException {
+        Stores shared = hosting.rootStores(machine);
+        if (shared != null) {
+            return shared;
+        }
+        if (settings.inMemory) {
+            MemorySnapshotStore snapshots = new MemorySnapshotStore();
+            long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
+            return Stores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
+        }
+        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), Stores.GROUP);
+        Stores.LogOpener log = logOpener(snapshots);
+        if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
+            return Stores.ofStreams(snapshots, machine, log);
+        }
+        return Stores.ofCheckpoints(onDisk, world.disk(), directory.path(), snapshots, log, member);
+    }
+
+    private Stores.LogOpener logOpener(FileSnapshotStore snapshots) {
+        LogStoreFactory factory = settings.logStore;
+        if (factory == null) {
+            WalOptions options = WalOptions.DEFAULTS
+                    .withSegmentBytes(settings.segmentBytes)
+                    .withObserver(settings.storageObserver, world.clock());
+            return () -> WalLogStore.open(world.disk(), directory.log(), snapshots, options);
+        }
+        return () -> {
+            LogStore log = factory.open(directory.log(), snapshots);
+            snapshots.deleteTemporaries();
+            return log;
+        };
+    }
+
+    @Override
+    public void markRunning(Stores stores, long term) throws StorageException {
+        shape.store();
+        ClusterFile.State state = directory.member().state();
+        if (state == ClusterFile.State.NEW) {
+            // From now on the node may vote, so an empty log must never again be mistaken for a new one.
+            directory.change(known ->
+                    known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
+        }
+        if (state == ClusterFile.State.JOINING && term == 0) {
+            // A node without a term keeps its snapshots, because its log may have been lost. This one has never been a
+            // member. A snapshot that names it is an unrecorded copy of a leader's, which takes the room for the next
+            // transfer. Any other was in the directory before it, and may be the last copy of a state.
+            ClusterFile self = directory.member();
+            stores.deleteSnapshotsNaming(self.id(), self.incarnation());
+        }
+    }
+
+    @Override
+    public boolean awaitsVote() {
+        return directory.awaitsVote();
+    }
+
+    @Override
+    public void markPromoted() throws StorageException {
+        directory.setAwaitsVote(false);
+    }
+
+    @Override
+    public void markLeft() throws StorageException {
+        directory.change(file -> file.withState(ClusterFile.State.LEFT));
+    }
+
+    @Override
+    public void onUndecodableData() {
+        shape.onUndecodableData();
+    }
+
+    @Override
+    public void keepLockedUntil(CompletableFuture<?> released) {
+        directory.keepLockedUntil(released);
+    }
+
+    @Override
+    public long usableBytes() {
+        return directory.usableBytes();
+    }
+}

@@ -1,0 +1,511 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.Network;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.ShapeFile;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.identity.CopyCheck;
+import dev.coracle.internal.identity.FounderCheck;
+import dev.coracle.internal.identity.PeerAdmission;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.membership.Announcer;
+import dev.coracle.internal.membership.LeaderSearch;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.MovedMemberSearch;
+import dev.coracle.internal.membership.NativeMembership;
+import dev.coracle.internal.membership.Promotion;
+import dev.coracle.internal.membership.RootProtocol;
+import dev.coracle.internal.raftify.AddressDiscovery;
+import dev.coracle.internal.raftify.RaftifyFormat;
+import dev.coracle.internal.raftify.RaftifyForwarder;
+import dev.coracle.internal.raftify.RaftifyLeader;
+import dev.coracle.internal.raftify.RaftifyLeaderRules;
+import dev.coracle.internal.raftify.RaftifyMembership;
+import dev.coracle.internal.raftify.RaftifyService;
+import dev.coracle.internal.raftify.RemovalDetector;
+import dev.coracle.internal.request.ForeignLeaders;
+import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.status.HostedGroups;
+import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.internal.tls.MemberCertificate;
+import dev.coracle.internal.version.CheckpointSwitch;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.VersionCall;
+import dev.coracle.internal.version.VersionFloor;
+import dev.coracle.internal.version.VersionRaise;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.RandomSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.LongFunction;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles and starts what a process has once: the data directory, the port, the contacts with other hosts and the checks of
+ * their identities and versions. All of that follows the membership of the <em>root group</em>, whose workers the host uses, and
+ * with which it stops. Components get their collaborators here and never see the engine.
+ */
+public final class HostEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final Settings<C, R, S> settings;
+    private final World world;
+    private final Hosting hosting;
+    private final DataDirectory directory;
+    private final MemberCertificate certificate;
+    private final Lifecycle lifecycle;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    private final Endpoint network = new Endpoint();
+    private final Contacts contacts;
+    private final VersionFloor floor;
+    private final MemberVersions versions;
+    private final FounderCheck founderCheck;
+    private final MembershipRecorder recorder;
+    private final RootProtocol protocol;
+    private final BackupSender backups;
+
+    private final NodeSlot node;
+    private final GroupEngine<C, R, S> root;
+
+    /** Starts a host and its root group; see {@link MemberStart#start} for when this returns. */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> HostEngine<C, R, S> start(
+            Settings<C, R, S> settings, World world) throws StartException, StorageException {
+        return start(settings, world, Hosting.SINGLE);
+    }
+
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> HostEngine<C, R, S> start(
+            Settings<C, R, S> settings, World world, Hosting hosting) throws StartException, StorageException {
+        DataDirectory directory = open(settings, world.disk());
+        MemberResources resources = newResources(settings, world, directory, hosting);
+        boolean started = false;
+        try {
+            long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            if (settings.certificateRoles && settings.channelCredentials != null) {
+                settings.channelCredentials = CertificateRoles.checkingSigners(settings.channelCredentials);
+            }
+            MemberCertificate certificate = new MemberCertificate(
+                    settings.serverCredentials, settings.channelCredentials, settings.certificateRoles, world.clock());
+            ClusterFile file = new DirectorySetup(
+                            settings, world, resources.worker, directory, resources.lifecycle.stopped())
+                    .prepare(deadlineNanos);
+            if (settings.mode instanceof Settings.Mode.Founders) {
+                // The wait for the founders has no limit, and must leave the join its time.
+                deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            }
+            settings.kind = Kinds.moreSpecific(settings.kind, file.kind());
+            ShapeFile shape = new ShapeFile(world.disk(), directory);
+            shape.check(settings);
+            RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
+            long startNonce = world.random().nextLong();
+            HostEngine<C, R, S> host =
+                    new HostEngine<>(settings, world, resources, directory, shape, certificate, hosting);
+            hosting.assemble(host.root, resources, directory, host.network);
+            host.run(backoff, startNonce, deadlineNanos);
+            started = true;
+            return host;
+        } finally {
+            if (!started) {
+                resources.close("it did not start");
+            }
+        }
+    }
+
+    /** Opens and locks the data directory. */
+    private static DataDirectory open(Settings<?, ?, ?> settings, Disk disk) throws StartException, StorageException {
+        Path path = settings.dataDirectory;
+        if (path == null) {
+            return DataDirectory.inMemory();
+        }
+        if (settings.isHost()) {
+            return DataDirectory.openForHost(disk, path);
+        }
+        return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
+    }
+
+    /** Creates the root group's resources, which unlock the directory from now on. */
+    private static MemberResources newResources(
+            Settings<?, ?, ?> settings, World world, DataDirectory directory, Hosting hosting) {
+        try {
+            CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
+            String name = String.valueOf(directory.path().getFileName());
+            return new MemberResources(settings, world.threads(), world.clock(), callbacks, name, () -> {
+                try {
+                    hosting.closeFiles();
+                } finally {
+                    directory.close();
+                }
+            });
+        } catch (RuntimeException | Error e) {
+            directory.close();
+            throw e;
+        }
+    }
+
+    private HostEngine(
+            Settings<C, R, S> settings,
+            World world,
+            MemberResources resources,
+            DataDirectory directory,
+            ShapeFile shape,
+            MemberCertificate certificate,
+            Hosting hosting)
+            throws StorageException {
+        this.settings = settings;
+        this.world = world;
+        this.hosting = hosting;
+        this.directory = directory;
+        this.certificate = certificate;
+        lifecycle = resources.lifecycle;
+        worker = resources.worker;
+        timer = resources.timer;
+        timing = resources.timing;
+        GroupIdentity identity = directory.member().withKind(settings.kind).identity();
+        node = new NodeSlot(identity.id(), lifecycle);
+
+        long firstSequence = world.random().nextLong();
+        RaftifyFormat raftify = identity.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(firstSequence) : null;
+        LongFunction<@Nullable String> hints =
+                id -> raftify == null ? directory.member().peers().get(id) : raftify.addressOf(id);
+        contacts = new Contacts(node, this::membership, directory, hints, network, worker, timing);
+        VersionCall versionCall = new VersionCall(network, timer, timing);
+        floor = new VersionFloor(settings.version(), directory, this::membership, versionCall, worker);
+        versions = new MemberVersions(
+                settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
+        founderCheck = new FounderCheck(
+                settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
+
+        RaftifyForwarder forwarder = raftify == null ? null : newForwarder(raftify);
+        GroupContext.DialectRules dialect = raftify == null || forwarder == null
+                ? new GroupContext.DialectRules(NativeFormat.INSTANCE, hosting.leaderRules(), ForeignLeaders.NONE)
+                : new GroupContext.DialectRules(raftify, new RaftifyLeaderRules(), forwarder);
+        GroupStorage storage = new DirectoryStorage(settings, world, directory, shape, hosting);
+        GroupContext context =
+                new RootContext(identity, dialect, storage, new VersionRaise(floor, versionCall, timing));
+        root = new GroupEngine<>(settings, resources, node, context);
+
+        recorder = new MembershipRecorder(node, root.replica(), directory, contacts, lifecycle, worker, timing);
+        protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
+        backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
+        root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
+    }
+
+    private RootProtocol nativeProtocol() {
+        List<String> seeds = settings.seedAddresses();
+        Announcer announcer =
+                new Announcer(node, root.replica(), directory, root.view(), root.route(), network, worker, timing);
+        return new NativeMembership(
+                root.replica(),
+                directory,
+                announcer,
+                root.newPromotion(0),
+                new LeaderSearch(
+                        node,
+                        root.replica(),
+                        directory,
+                        contacts,
+                        root.view(),
+                        root.departure(),
+                        announcer,
+                        worker,
+                        timing,
+                        seeds),
+                new MovedMemberSearch(node, root.replica(), contacts, root.route(), worker, timing, seeds),
+                root.departure(),
+                settings.learner,
+                settings.isHost());
+    }
+
+    private RaftifyForwarder newForwarder(RaftifyFormat format) {
+        return new RaftifyForwarder((id, address) -> new RaftifyLeader(
+                node, root.replica(), directory, contacts, timer, timing, format, id, network.raftService(address)));
+    }
+
+    private RootProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
+        // The join request already asks for promotion. The member retries only if that request ended halfway.
+        Promotion promotion = root.newPromotion(timing.requestNanos());
+        return new RaftifyMembership(
+                node,
+                root.replica(),
+                directory,
+                promotion,
+                root.departure(),
+                recorder,
+                new AddressDiscovery(
+                        node, root.replica(), directory, contacts, root.view(), format, network, worker, timing),
+                new RemovalDetector(
+                        node, root.replica(), contacts, root.departure(), worker, network, timing.electionNanos()),
+                forwarder,
+                network,
+                worker,
+                timing,
+                format);
+    }
+
+    private Membership membership() {
+        return root.replica().membership();
+    }
+
+    private boolean wasAlwaysAlone() {
+        MemberTable table = membership().table();
+        return table.members().size() <= 1 && table.removed().isEmpty();
+    }
+
+    private void run(RandomSource backoff, long startNonce, long deadlineNanos)
+            throws StartException, StorageException {
+        NodeStart nodeStart = root.prepare();
+        Network bound = bind(directory.member(), backoff);
+        network.set(bound);
+        StopReason early = lifecycle.stopReason();
+        if (early != null) {
+            // The shutdown may have passed the network before it was set.
+            bound.close();
+            throw Waits.stoppedDuringStart(early);
+        }
+        ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
+        bound.advertise(file.address());
+        certificate.watch(file.id(), file.address(), worker);
+        bound.tellStarts(directory.recordStart(startNonce));
+
+        Replica<C, R> replica = root.replica();
+        MembershipObserver observer =
+                new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, root.observer());
+        replica.begin(
+                settings.isHost() ? Membership.requiring(Version.ofHosts(false)) : protocol.initialMembership(file),
+                current -> {
+                    hosting.onMembership(current);
+                    observer.onMembership(current);
+                });
+        new MemberStart(
+                        nodeStart,
+                        node,
+                        root.view(),
+                        protocol,
+                        recorder.membershipApplied(),
+                        lifecycle,
+                        network,
+                        worker,
+                        timing,
+                        world.threads(),
+                        directory,
+                        hosting::onNodeStarted)
+                .start(settings, deadlineNanos);
+        versions.poll();
+        if (file.kind().isEmpty()) {
+            KindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
+        }
+        if (settings.isOnDisk()) {
+            new CheckpointSwitch(node, replica, root.gate(), worker, timing).poll();
+        }
+    }
+
+    /** Opens the port. Calls may arrive even before this returns. */
+    private Network bind(ClusterFile file, RandomSource backoff) throws StartException {
+        Replica<C, R> replica = root.replica();
+        CopyCheck copies = new CopyCheck(contacts, directory, lifecycle, worker, timing);
+        PeerAdmission admission =
+                new PeerAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
+        World.Binding binding = new World.Binding(
+                file.id(),
+                file.clusterId(),
+                file.incarnation(),
+                file.dialect(),
+                settings.raftAddress,
+                root.transfers(),
+                settings.maxSnapshotTransfers,
+                settings.snapshotBytesPerSecond,
+                backoff,
+                admission,
+                new PeerObserver(
+                        replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
+                hosting.calls(new CallDispatcher(root.calls(), admission, floor, backups, worker, settings, directory)),
+                settings.isHost()
+                        ? null
+                        : new RaftifyService<>(
+                                node,
+                                replica,
+                                root.view(),
+                                root.route(),
+                                root.gate(),
+                                protocol,
+                                root.status(),
+                                root.snapshots(),
+                                worker,
+                                settings),
+                settings.serverCredentials,
+                settings.channelCredentials);
+        try {
+            return settings.isHost()
+                    ? world.networks().bindHost(binding)
+                    : world.networks().bind(binding);
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.ADDRESS,
+                    settings.name("raftAddress") + ": " + e.getMessage()
+                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                    e);
+        }
+    }
+
+    private String advertisedAddress(ClusterFile file, Network bound) {
+        if (settings.advertiseAddress != null) {
+            return settings.advertiseAddress;
+        }
+        if (settings.mode instanceof Settings.Mode.Listed listed) {
+            // The shared member list determines the address, regardless of the bind address.
+            for (Member member : listed.members()) {
+                if (member.id() == file.id()) {
+                    return member.address();
+                }
+            }
+        }
+        return bound.boundAddress();
+    }
+
+    public GroupEngine<C, R, S> root() {
+        return root;
+    }
+
+    /** The host as its root group sees it. */
+    private final class RootContext implements GroupContext {
+        private final GroupIdentity identity;
+        private final DialectRules dialect;
+        private final GroupStorage storage;
+        private final VersionRaise raise;
+
+        RootContext(GroupIdentity identity, DialectRules dialect, GroupStorage storage, VersionRaise raise) {
+            this.identity = identity;
+            this.dialect = dialect;
+            this.storage = storage;
+            this.raise = raise;
+        }
+
+        @Override
+        public GroupIdentity identity() {
+            return identity;
+        }
+
+        @Override
+        public DialectRules dialect() {
+            return dialect;
+        }
+
+        @Override
+        public MembershipProtocol protocol() {
+            return protocol;
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return world.random();
+        }
+
+        @Override
+        public GroupStorage storage() {
+            return storage;
+        }
+
+        @Override
+        public GroupContacts contacts() {
+            return contacts;
+        }
+
+        @Override
+        public Caller caller() {
+            return network;
+        }
+
+        @Override
+        public Transport transport() {
+            return network.transport();
+        }
+
+        @Override
+        public GroupVersions versions() {
+            return versions;
+        }
+
+        @Override
+        public RequireVersionTask.Leader versionRaise() {
+            return raise;
+        }
+
+        @Override
+        public NewcomerCheck newcomers() {
+            return floor;
+        }
+
+        @Override
+        public List<String> identityWarnings() {
+            return founderCheck.warnings();
+        }
+
+        @Override
+        public List<String> certificateWarnings() {
+            return certificate.warnings();
+        }
+
+        @Override
+        public HostedGroups hostedGroups() {
+            return hosting.groups();
+        }
+
+        @Override
+        public Optional<Instant> certificateExpiry() {
+            return certificate.expiry();
+        }
+
+        @Override
+        public void disconnect() {
+            try {
+                hosting.stopGroups();
+            } finally {
+                network.close();
+            }
+        }
+
+        @Override
+        public void closeBackups() {
+            backups.close();
+        }
+    }
+}

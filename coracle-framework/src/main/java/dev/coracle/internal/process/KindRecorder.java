@@ -1,0 +1,37 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.state.ReplayedKind;
+import dev.coracle.node.StorageException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the kind in a data directory of an older version. A wrong kind would lock the directory's owner out, so the
+ * member's own kind is not enough: the data that the directory had before this start must agree with it.
+ */
+final class KindRecorder {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private KindRecorder() {}
+
+    static void watch(ReplayedKind replayed, String own, NodeSlot node, DataDirectory directory, World.Worker worker) {
+        var unused = replayed.found().thenAccept(evidence -> {
+            if (node.wasRecovered(evidence.index()) && Kinds.match(own, evidence.kind())) {
+                worker.execute(() -> write(evidence.kind(), directory));
+            }
+        });
+    }
+
+    private static void write(String kind, DataDirectory directory) {
+        try {
+            directory.change(file -> file.withKind(kind));
+        } catch (StorageException e) {
+            LOG.info("the kind of the cluster could not be recorded; the next start tries again: {}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,235 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.IdentityCheck;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.membership.JoinTask;
+import dev.coracle.internal.membership.RootProtocol;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.StorageException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings an assembled member into its cluster: has the other initial members confirm its id if necessary, starts the
+ * node, and joins if the member is new.
+ */
+final class MemberStart {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final NodeStart nodeStart;
+    private final NodeSlot node;
+    private final MemberView members;
+    private final RootProtocol protocol;
+    private final CompletableFuture<Done> membershipApplied;
+    private final Lifecycle lifecycle;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Timing timing;
+    private final World.Threads threads;
+    private final DataDirectory directory;
+    private final Runnable onNodeStarted;
+
+    MemberStart(
+            NodeStart nodeStart,
+            NodeSlot node,
+            MemberView members,
+            RootProtocol protocol,
+            CompletableFuture<Done> membershipApplied,
+            Lifecycle lifecycle,
+            Caller caller,
+            World.Worker worker,
+            Timing timing,
+            World.Threads threads,
+            DataDirectory directory,
+            Runnable onNodeStarted) {
+        this.nodeStart = nodeStart;
+        this.node = node;
+        this.members = members;
+        this.protocol = protocol;
+        this.membershipApplied = membershipApplied;
+        this.lifecycle = lifecycle;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+        this.threads = threads;
+        this.directory = directory;
+        this.onNodeStarted = onNodeStarted;
+    }
+
+    /** Returns when the member participates, or is only waiting for other members. */
+    void start(Settings<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
+        ClusterFile file = directory.member();
+        LOG.info(
+                "{} of cluster \"{}\" starts at {} in {}",
+                Ids.nameOf(file.id()),
+                file.clusterName(),
+                file.address(),
+                directory.path());
+        if (protocol.needsConfirmation(file)) {
+            runConfirmed(file);
+        } else {
+            run();
+            nodeStart.awaitRestored();
+        }
+        if (directory.member().state() == ClusterFile.State.JOINING) {
+            join(settings, deadlineNanos);
+        }
+    }
+
+    /** Starts an initial member once a majority of the others confirm its id. Waits for the first round only. */
+    private void runConfirmed(ClusterFile file) throws StartException, StorageException {
+        IdentityCheck check = IdentityCheck.begin(caller, worker, timing.clock(), file);
+        node.delayedBy(check::progress);
+        CompletableFuture<Done> running = check.confirmed().thenApply(confirmed -> {
+            try {
+                run();
+                return confirmed;
+            } catch (StorageException | StartException e) {
+                throw new CompletionException(e);
+            }
+        });
+        // A stop closes the worker, after which the round would never finish.
+        Waits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
+        nodeStart.requireRunning();
+        if (check.confirmed().isDone()) {
+            await(running);
+            nodeStart.awaitRestored();
+        } else {
+            LOG.info("{}: {}", Ids.nameOf(file.id()), check.progress());
+            var unused = running.whenComplete((done, failure) -> {
+                if (failure != null) {
+                    Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+                    lifecycle.stop(new StopReason(StopReason.Kind.FAILED, String.valueOf(cause.getMessage()), cause));
+                }
+            });
+        }
+    }
+
+    private void run() throws StorageException, StartException {
+        ClusterFile file = directory.member();
+        boolean fresh = file.state() == ClusterFile.State.NEW;
+        if (!fresh && !directory.holdsLog()) {
+            throw new StorageException(
+                    "the log in " + directory.log() + " is missing, and with it what " + Ids.nameOf(file.id())
+                            + " voted for and acknowledged. Mount its volume, if it has one. Put it back if it was moved, but no older copy, and use"
+                            + " the kind of log that it had before; or remove the node from its cluster and let it"
+                            + " join again with an empty directory");
+        }
+        nodeStart.run(leadsFirst(file, fresh));
+        protocol.start();
+        onNodeStarted.run();
+    }
+
+    private static boolean leadsFirst(ClusterFile file, boolean fresh) {
+        boolean alone = file.state() != ClusterFile.State.JOINING
+                && file.peers().size() == 1
+                && file.peers().containsKey(file.id());
+        boolean chosen = file.firstMembers().stream()
+                .anyMatch(first -> first.id() == file.id() && first.role() == Member.Role.LEADER);
+        return alone || (fresh && chosen);
+    }
+
+    /**
+     * Asks the cluster to add this member, and waits until the change is applied locally. With founders there is no limit on
+     * the attempts, so each waits through {@code anyOf}, which takes its callbacks off the futures that outlive it.
+     */
+    private void join(Settings<?, ?, ?> settings, long firstDeadlineNanos) throws StartException, StorageException {
+        long deadlineNanos = firstDeadlineNanos;
+        long loggedNanos = timing.nanoTime() - LOG_INTERVAL_NANOS;
+        do {
+            try {
+                requestAdmission(settings.seedAddresses(), deadlineNanos);
+                break;
+            } catch (StartException e) {
+                if (!(settings.mode instanceof Settings.Mode.Founders) || lifecycle.hasStopped() || !isTemporary(e)) {
+                    throw e;
+                }
+                if (timing.nanoTime() - loggedNanos >= LOG_INTERVAL_NANOS) {
+                    loggedNanos = timing.nanoTime();
+                    LOG.info("{} waits to be added to its cluster: {}", Ids.nameOf(node.id()), e.getMessage());
+                }
+                awaitUntil(membershipApplied, timing.nanoTime() + timing.electionNanos());
+                deadlineNanos = timing.nanoTime() + settings.startTimeoutNanos();
+            }
+        } while (!membershipApplied.isDone());
+        LOG.info("{} has joined", Ids.nameOf(node.id()));
+        awaitUntil(membershipApplied, deadlineNanos);
+        awaitUntil(protocol.promoted(), deadlineNanos);
+        nodeStart.requireRunning();
+    }
+
+    /** Whether the cluster has no leader, or its leader does not reach this member, whose name may not resolve yet. */
+    private boolean isTemporary(StartException failure) {
+        return !(failure.getCause() instanceof InterruptedException)
+                && (failure.kind() == StartException.Kind.UNREACHABLE
+                        || String.valueOf(failure.getMessage())
+                                .contains(
+                                        JoinTask.aboutAddress(directory.member().address())));
+    }
+
+    private void requestAdmission(List<String> seedAddresses, long deadlineNanos)
+            throws StartException, StorageException {
+        // Include the configured addresses: all known members may have moved since the join began.
+        List<String> addresses = Stream.concat(members.otherAddresses().stream(), seedAddresses.stream())
+                .distinct()
+                .toList();
+        CompletableFuture<Done> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
+        // The local log may show the change even if the reply was lost.
+        CompletableFuture<Object> first = CompletableFuture.anyOf(accepted, membershipApplied, lifecycle.stopped());
+        var unused = first.thenAccept(outcome -> {
+            if (outcome instanceof StopReason reason) {
+                accepted.completeExceptionally(new StartException(
+                        StartException.Kind.REFUSED,
+                        "the node stopped while it joined: " + reason.text(),
+                        reason.cause()));
+            } else {
+                accepted.complete(Done.DONE);
+            }
+        });
+        await(accepted);
+    }
+
+    /** Waits for a step of the join until the deadline. After that, the step continues in the background. */
+    private void awaitUntil(CompletableFuture<Done> step, long deadlineNanos) throws StartException, StorageException {
+        CompletableFuture<Done> timeout = new CompletableFuture<>();
+        worker.schedule(() -> timeout.complete(Done.DONE), Math.max(0, deadlineNanos - timing.nanoTime()));
+        await(CompletableFuture.anyOf(step, lifecycle.stopped(), timeout));
+    }
+
+    private <T> T await(CompletableFuture<T> future) throws StartException, StorageException {
+        Waits.duringStart(threads, future);
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof StartException start) {
+                throw start;
+            }
+            if (e.getCause() instanceof StorageException storage) {
+                throw storage;
+            }
+            throw new IllegalStateException("the start failed", e.getCause());
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.member.GroupObserver;
+import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.RootProtocol;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.version.VersionFloor;
+
+/** Forwards each applied membership of the root group to the host's components and to the group. Runs on the applier thread. */
+final class MembershipObserver {
+    private final long id;
+    private final Contacts contacts;
+    private final Endpoint network;
+    private final RootProtocol protocol;
+    private final MembershipRecorder recorder;
+    private final VersionFloor floor;
+    private final GroupObserver group;
+
+    /** The last applied membership. */
+    private Membership last = Membership.NONE;
+
+    MembershipObserver(
+            long id,
+            Contacts contacts,
+            Endpoint network,
+            RootProtocol protocol,
+            MembershipRecorder recorder,
+            VersionFloor floor,
+            GroupObserver group) {
+        this.id = id;
+        this.contacts = contacts;
+        this.network = network;
+        this.protocol = protocol;
+        this.recorder = recorder;
+        this.floor = floor;
+        this.group = group;
+    }
+
+    void onMembership(Membership current) {
+        floor.onRequired(current.table().required());
+        MemberTable before = last.table();
+        last = current;
+
+        current.table().members().forEach((other, known) -> {
+            MemberTable.Details old = before.member(other);
+            if (other != id
+                    && !known.address().isEmpty()
+                    && (old == null || !old.address().equals(known.address()))) {
+                contacts.learnFromLog(other, known.address());
+            }
+        });
+        for (long other : current.table().removed()) {
+            if (other != id && !before.removed().contains(other)) {
+                network.transport().removePeer(other);
+            }
+        }
+        group.onMembership(current);
+        if (current.table().member(id) != null || current.table().removed().contains(id)) {
+            recorder.persistSoon(protocol);
+        }
+    }
+}

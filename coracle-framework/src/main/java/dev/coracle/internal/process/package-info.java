@@ -1,0 +1,10 @@
+/**
+ * Assembling and starting what a process has once, and bringing its root group into the cluster.
+ *
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code member} in the order of
+ * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.internal.process;
+
+import org.jspecify.annotations.NullMarked;

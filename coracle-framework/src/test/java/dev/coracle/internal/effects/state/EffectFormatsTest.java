@@ -1,0 +1,135 @@
+package dev.coracle.internal.effects.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.EntryInfo;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Returned;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.Sessions;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class EffectFormatsTest {
+    private static final EffectId ID = new EffectId(3, 70, 1);
+    private static final byte[] MESSAGE = new Message(7, 2, "type", new byte[] {1, 2}).encode();
+    private static final List<EffectEntry> ENTRIES = List.of(
+            new EffectEntry.Begin(-5, "a/1", true, 9),
+            new EffectEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
+            new EffectEntry.Fire(),
+            new EffectEntry.Acknowledge(4, Map.of(Address.ofTopic("t"), ID)),
+            new EffectEntry.Resolve("a", 16),
+            new EffectEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
+            new EffectEntry.Release(9),
+            new EffectEntry.AcceptGap("b"));
+
+    private interface Parser {
+        void parse(byte[] bytes) throws IOException, MalformedException;
+    }
+
+    /** Anything but these two exceptions fails the test. */
+    private static void mutate(byte[] valid, Parser parser) {
+        SplittableRandom random = new SplittableRandom(valid.length);
+        for (int i = 0; i < 2_000; i++) {
+            byte[] bytes = Arrays.copyOf(valid, i % 4 == 0 ? random.nextInt(1, valid.length + 9) : valid.length);
+            bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+            try {
+                parser.parse(bytes);
+            } catch (IOException | MalformedException refused) {
+                assertThat(refused).isNotNull();
+            }
+        }
+    }
+
+    private static byte[] bytesOf(EffectState state) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        state.pin().writeTo(out);
+        return out.toByteArray();
+    }
+
+    private static EffectState state(int timers) {
+        EffectState state = new EffectState();
+        state.origin = new Origin(-5, "a/1", true, 9);
+        state.received.put(8L, ID);
+        state.outboxes.resolve("b", 0);
+        state.outboxes.add(Address.ofGroup("b"), new Item(ID, 5, "", MESSAGE));
+        state.keys.put(new Item(ID, 5, "k\u00ff", new byte[9]));
+        for (int i = 0; i < timers; i++) {
+            state.timers.put(new Item(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
+        }
+        return state;
+    }
+
+    @Test
+    void entriesAreReadAsTheyWereWrittenOrRefused() throws MalformedException {
+        for (EffectEntry entry : ENTRIES) {
+            assertThat(EffectEntry.decode(entry.encode()).encode()).isEqualTo(entry.encode());
+            mutate(entry.encode(), EffectEntry::decode);
+        }
+        mutate(Message.returnOf(MESSAGE, "b", "no", 1).encode(), Message::decode);
+    }
+
+    @Test
+    void aDamagedSnapshotIsReadOrRefused() throws IOException {
+        mutate(bytesOf(state(3)), bytes -> new EffectState().restore(new ByteArrayInputStream(bytes)));
+    }
+
+    @Test
+    void aPinnedStateOfManyPiecesIgnoresLaterChangesAndEndsWhereTheMachinesStateBegins() throws IOException {
+        EffectState state = state(5_000);
+        byte[] before = bytesOf(state);
+        var pinned = state.pin();
+        IntStream.range(0, 4_900).forEach(i -> state.timers.remove("t" + i));
+        state.outboxes.acknowledge(Address.ofGroup("b"), ID);
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        pinned.writeTo(out);
+        out.write(42);
+
+        InputStream in = new ByteArrayInputStream(out.toByteArray());
+        EffectState restored = new EffectState();
+        restored.restore(in);
+
+        assertThat(in.readAllBytes()).containsExactly(42);
+        assertThat(bytesOf(restored)).isEqualTo(before);
+        assertThat(state.timers.takeDue(0).name()).isEqualTo("t4900");
+        assertThat(state.timers.takeDue(0).name()).isEqualTo("t4907");
+    }
+
+    @Test
+    void aKeyCountsUntilItsExpiryAndNoLonger() {
+        KeyRules<Long> keys = new KeyRules<>(new EffectState(), Codec.int64());
+        EffectHandler.Commands<Long> machine = new EffectHandler.Commands<>() {
+            @Override
+            public Long apply(EntryInfo entry, byte[] command) {
+                return entry.index();
+            }
+
+            @Override
+            public <T> T onReturned(EntryInfo entry, Returned message, Supplier<T> code) {
+                throw new AssertionError();
+            }
+        };
+        LongFunction<Sessions.Outcome> at = millis -> keys.apply(
+                EntryInfo.of(millis, Instant.ofEpochMilli(millis)),
+                1,
+                new EffectEntry.Keyed(millis + 100, new byte[] {'k'}, new byte[0]),
+                machine);
+
+        assertThat(at.apply(10)).isEqualTo(new Sessions.Outcome.Applied(10L));
+        assertThat(at.apply(109)).isInstanceOf(Sessions.Outcome.Cached.class);
+        assertThat(at.apply(110)).isEqualTo(new Sessions.Outcome.Applied(110L));
+    }
+}

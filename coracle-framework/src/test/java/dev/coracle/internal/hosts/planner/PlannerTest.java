@@ -1,0 +1,360 @@
+package dev.coracle.internal.hosts.planner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.PlacementStatus;
+import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.status.PlacementCall;
+import dev.coracle.raft.ConfState;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The planner with the real catalogue, and with groups that carry out each step at once. */
+class PlannerTest {
+    private final Catalogue catalogue = new Catalogue();
+
+    /** The zone of each member. */
+    private final Map<Long, String> zones = new TreeMap<>();
+
+    private final Map<String, Integer> wishes = new TreeMap<>();
+    private final Set<Long> learners = new HashSet<>();
+    private final Set<Long> silent = new HashSet<>();
+    private final Set<Long> full = new HashSet<>();
+    private final Set<Long> withoutTypes = new HashSet<>();
+    private String leaderZone = "";
+
+    private void addHosts(String... hostZones) {
+        for (String zone : hostZones) {
+            zones.put(zones.keySet().stream().mapToLong(id -> id).max().orElse(0) + 1, zone);
+        }
+        follow();
+    }
+
+    private void follow() {
+        catalogue.follow(new ConfState(
+                zones.keySet().stream().filter(id -> !learners.contains(id)).toList(),
+                List.of(),
+                List.of(),
+                List.of(),
+                false));
+    }
+
+    private Collection<GroupRow> rows() {
+        return catalogue.state().groups().values();
+    }
+
+    private Survey survey() {
+        Map<Long, HostProfile> profiles = new TreeMap<>();
+        Set<Long> all = rows().stream().map(GroupRow::id).collect(Collectors.toSet());
+        zones.forEach((id, zone) -> profiles.put(
+                id,
+                new HostProfile(
+                        id,
+                        zone,
+                        leaderZone,
+                        withoutTypes.contains(id) ? Map.of() : wishes,
+                        full.contains(id) ? "it is full" : "",
+                        all,
+                        Set.of(),
+                        List.of())));
+        profiles.keySet().removeAll(silent);
+        return new Survey(List.copyOf(zones.keySet()), profiles, zones);
+    }
+
+    private Planner planner() {
+        return new Planner(catalogue.state(), survey(), Set.of());
+    }
+
+    private void declare(String name, int shards, int replicas) {
+        wishes.put(name, replicas);
+        Declaration declared = new Declaration(name, shards, new GroupTraits(name, "", false), 0);
+        CatalogueCommand.Declare declare = new CatalogueCommand.Declare(List.of(declared), 1);
+        apply(
+                replicas == 0
+                        ? declare
+                        : new CatalogueCommand.Place(declare, planner().place(declared, replicas)));
+    }
+
+    private void apply(CatalogueCommand command) {
+        assertThat(catalogue.apply(command)).isEqualTo(Catalogue.ACCEPTED);
+    }
+
+    /** Carries out the plans until nothing is left, and returns how many replicas were added. */
+    private long settle() {
+        long firstKey = catalogue.state().nextKey();
+        for (int round = 0; ; round++) {
+            assertThat(round).isLessThan(1_000);
+            rows().forEach(this::complete);
+            List<Rearrange.Step> steps = planner().plan(Set.of()).due();
+            if (steps.isEmpty()) {
+                return catalogue.state().nextKey() - firstKey;
+            }
+            apply(new Rearrange(steps));
+            assertThat(rows().stream()
+                            .filter(row -> row.target() != 0)
+                            .collect(Collectors.groupingBy(GroupRow::target, Collectors.counting()))
+                            .values())
+                    .allMatch(count -> count <= 2);
+        }
+    }
+
+    private void complete(GroupRow row) {
+        apply(new Settle(row.replicas().stream()
+                .filter(replica -> replica.leaving()
+                        ? row.assignment() != null
+                                && row.staying().size() >= row.assignment().minVoters()
+                        : replica.host() == row.target())
+                .map(replica -> new Settle.Report(row.name(), replica.key(), replica.leaving()))
+                .toList()));
+    }
+
+    private List<Integer> shares() {
+        return zones.keySet().stream()
+                .map(id -> catalogue.state().groupsOn(id).size())
+                .toList();
+    }
+
+    private List<Long> leaders() {
+        return zones.keySet().stream()
+                .map(id -> rows().stream().filter(row -> row.leaderHost() == id).count())
+                .toList();
+    }
+
+    @Test
+    void growingMovesOnlyWhatMustMove() {
+        addHosts("", "", "");
+        declare("carts", 96, 3);
+        assertThat(settle()).isZero();
+
+        addHosts("", "", "");
+        assertThat(settle()).isEqualTo(144);
+        assertThat(shares()).containsOnly(48);
+        assertThat(leaders()).containsOnly(16L);
+    }
+
+    @Test
+    void aNewHostGetsItsShareOfSingleGroups() {
+        addHosts("", "", "");
+        IntStream.range(0, 8).forEach(number -> declare("type" + number, 0, 3));
+        addHosts("");
+        settle();
+        assertThat(shares()).containsOnly(6);
+    }
+
+    @Test
+    void zonesComeBeforeEvenness() {
+        addHosts("a", "a", "a", "b");
+        declare("carts", 12, 3);
+        addHosts("c");
+        leaderZone = "b";
+        settle();
+        assertThat(shares()).containsExactly(4, 4, 4, 12, 12);
+        assertThat(leaders()).containsExactly(0L, 0L, 0L, 12L, 0L);
+    }
+
+    @Test
+    void leadersSpreadToAHostThatSharesNoGroupWithTheBusiest() {
+        addHosts("a");
+        declare("carts", 4, 3);
+        addHosts("b", "c");
+        settle();
+        addHosts("a");
+        settle();
+        assertThat(leaders()).containsOnly(1L);
+    }
+
+    @Test
+    void aSilentHostIsNotReplacedAndAFullOneGetsNothing() {
+        addHosts("", "", "");
+        declare("carts", 8, 3);
+        addHosts("", "");
+        silent.add(1L);
+        full.add(4L);
+        assertThat(settle()).isZero();
+
+        learners.add(1L);
+        follow();
+        settle();
+        assertThat(shares()).containsExactly(0, 8, 8, 0, 8);
+        assertThatThrownBy(() -> planner().move(catalogue.state().group("carts/0"), 2, 4))
+                .hasMessageContaining("node 4 has no room: it is full");
+    }
+
+    @Test
+    void withoutASuccessorOnlyALostHostIsGivenUp() {
+        addHosts("", "", "");
+        declare("carts", 2, 3);
+        learners.add(3L);
+        follow();
+        settle();
+        assertThat(shares()).containsExactly(2, 2, 2);
+        assertThat(planner().plan(Set.of()).obstacles()).hasSize(2).allMatch(text -> text.contains("add one"));
+
+        zones.remove(3L);
+        settle();
+        assertThat(catalogue.state().groupsOn(3)).isEmpty();
+    }
+
+    @Test
+    void aLostHostLeavesWhileADrainedOneWaitsForASuccessor() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        addHosts("");
+        zones.remove(1L);
+        learners.add(2L);
+        follow();
+        settle();
+        assertThat(catalogue.state().group("orders").replicas())
+                .extracting(ReplicaRow::host)
+                .containsExactly(2L, 3L, 4L);
+
+        addHosts("");
+        settle();
+        assertThat(shares()).containsExactly(0, 1, 1, 1);
+    }
+
+    @Test
+    void aFailedMoveIsUndone() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        addHosts("");
+        apply(new Rearrange(List.of(planner().move(catalogue.state().group("orders"), 1, 4))));
+        silent.add(4L);
+        assertThat(planner().plan(Set.of()).due()).isEmpty();
+
+        apply(new Rearrange(planner().plan(Set.of(1L)).due()));
+        settle();
+        assertThat(shares()).containsExactly(1, 1, 1, 0);
+    }
+
+    @Test
+    void groupsOnEveryHostTakeANumberOnceAllHostsAnswer() {
+        addHosts("", "", "", "");
+        declare("carts", 8, 0);
+        wishes.put("carts", 3);
+        silent.add(4L);
+        settle();
+        assertThat(catalogue.state().hasAssignments()).isFalse();
+
+        silent.clear();
+        assertThat(settle()).isZero();
+        assertThat(shares()).containsOnly(6);
+    }
+
+    @Test
+    void randomClustersComeToRestEvenWithinEachZone() {
+        for (long seed = 1; seed <= 30; seed++) {
+            new PlannerTest().changeAtRandom(new Random(seed), "seed " + seed);
+        }
+    }
+
+    private void changeAtRandom(Random random, String seed) {
+        addHosts("0", "1", "2");
+        declare("many", 1 + random.nextInt(30), 3);
+        declare("few", random.nextInt(4), 1 + random.nextInt(5));
+        for (int change = 0; change < 8; change++) {
+            if (zones.size() > 3 && random.nextInt(3) == 0) {
+                learners.add(4L + random.nextInt(zones.size() - 3));
+                follow();
+            } else {
+                addHosts(String.valueOf(random.nextInt(3)));
+            }
+            settle();
+            List<Long> voters = catalogue.state().hosts();
+            assertThat(rows())
+                    .as(seed)
+                    .allMatch(row -> row.staying().size() == row.assignment().replicas()
+                            || row.hosts(false).containsAll(voters));
+            List<GroupRow> many =
+                    rows().stream().filter(row -> row.name().startsWith("many")).toList();
+            assertThat(many)
+                    .as(seed)
+                    .allMatch(row ->
+                            row.hosts(false).stream().map(zones::get).distinct().count() == 3);
+            assertThat(voters.stream()
+                            .collect(Collectors.groupingBy(
+                                    zones::get,
+                                    Collectors.summarizingLong(host -> many.stream()
+                                            .filter(row -> row.replicaOn(host) != null)
+                                            .count())))
+                            .values())
+                    .as(seed)
+                    .allMatch(shares -> shares.getMax() - shares.getMin() <= 1);
+        }
+    }
+
+    @Test
+    void mutatedRepliesAreReadOrRefused() {
+        addHosts("a", "b", "c");
+        declare("carts", 4, 3);
+        addHosts("a");
+        PlacementStatus status = new Overview(
+                        catalogue.state(), survey(), Set.of(), planner().plan(Set.of()))
+                .status(List.of("a doubt"));
+        fuzz(status, PlacementCall.encode(status), PlacementCall::decode);
+        HostProfile profile = survey().profiles().get(1L);
+        fuzz(profile, profile.encode(), HostProfile::decode);
+    }
+
+    private static <T> void fuzz(T value, byte[] encoded, Calls.Decoder<T> decoder) {
+        assertThat(Calls.decoding("", decoder).apply(encoded)).isEqualTo(value);
+        new Mutations(value.getClass().getSimpleName(), 1).read(encoded, 2_000, 1 << 20, bytes -> {
+            try {
+                return decoder.decode(bytes) != null;
+            } catch (MalformedException e) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void aSilentHostIsAFirstMemberOnlyIfNoOtherCanBe() {
+        addHosts("", "", "", "");
+        silent.add(1L);
+        declare("a", 0, 3);
+        silent.add(2L);
+        declare("b", 0, 3);
+
+        assertThat(catalogue.state().require("a").firstMembers()).containsExactly(2L, 3L, 4L);
+        assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 3L, 4L);
+        assertThat(catalogue.state().require("b").leaderHost()).isIn(3L, 4L);
+    }
+
+    @Test
+    void aHostWithoutTheTypeKeepsItsPlaceUntilAnotherCanTakeIt() {
+        addHosts("", "", "");
+        withoutTypes.add(3L);
+        declare("a", 0, 3);
+        full.add(3L);
+        declare("b", 0, 3);
+        assertThat(catalogue.state().require("a").firstMembers()).containsExactly(1L, 2L, 3L);
+        assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 2L);
+
+        Plan plan = planner().plan(Set.of());
+        assertThat(plan.due()).isEmpty();
+        assertThat(plan.obstacles()).hasSize(2).allMatch(text -> text.contains("node 3 has no type"));
+
+        addHosts("");
+        settle();
+        assertThat(shares()).containsExactly(2, 2, 0, 2);
+    }
+}

@@ -1,0 +1,14 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Internals;
+import dev.coracle.Raft;
+import dev.coracle.internal.directory.DataDirectory;
+
+/** Shows tests in other packages the parts of a host. */
+public final class Hosts {
+    private Hosts() {}
+
+    public static DataDirectory directory(Raft<?, ?, ?> raft) {
+        return ((DirectoryStorage) Internals.engine(raft).context().storage()).directory();
+    }
+}
