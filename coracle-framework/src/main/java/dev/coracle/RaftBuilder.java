@@ -8,7 +8,7 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.process.HostEngine;
+import dev.coracle.internal.process.ProcessEngine;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TopicPublisher;
@@ -716,7 +716,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // It must not adopt the dialect of a cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        return running(HostEngine.start(checked, world).root(), world);
+        return running(ProcessEngine.start(checked, world).root(), world);
     }
 
     /** Wraps a root group that has started, and keeps the process alive for it if its settings say so. */

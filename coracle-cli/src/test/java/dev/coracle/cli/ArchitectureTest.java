@@ -35,7 +35,7 @@ class ArchitectureTest {
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
     private static final Pattern HOST_PARTS = Pattern.compile(ROOT + "\\.(World|Network|internal\\.("
-            + "(process|hosts|directory|identity|tls|raftify)\\..*|local\\.Endpoint|backup\\.BackupSender))");
+            + "(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.Endpoint|backup\\.BackupSender))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -185,7 +185,8 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsAndTheHostKnowAnEngine() {
-        assertThat(usersOf(".internal.process.HostEngine")).containsOnly("RaftBuilder", "RootContext", "RunningHost");
+        assertThat(usersOf(".internal.process.ProcessEngine"))
+                .containsOnly("RaftBuilder", "RootContext", "RunningHost");
         assertThat(MAIN.get(ROOT + ".internal.member.GroupEngine").getDirectDependenciesToSelf())
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
@@ -196,7 +197,7 @@ class ArchitectureTest {
     @Test
     void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
-        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > HostEngine");
+        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ProcessEngine");
         assertThat(pathsToTheHost("internal.version.VersionRaise"))
                 .contains("VersionRaise > VersionFloor > DataDirectory");
     }

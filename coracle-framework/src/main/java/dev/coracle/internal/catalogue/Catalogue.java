@@ -53,7 +53,7 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         if (command instanceof CatalogueCommand.Declare declare) {
             return declare(declare, Map.of());
         } else if (command instanceof CatalogueCommand.Place place) {
-            return declare(place.declare(), place.arrangements());
+            return declare(place.declare(), place.layouts());
         } else if (command instanceof Rearrange rearrange) {
             return rearrange(rearrange.steps());
         } else if (command instanceof CatalogueCommand.Settle settle) {
@@ -93,12 +93,12 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
     private static boolean fits(Rearrange.Step step, CatalogueState state) {
         GroupRow row = step.expected();
         return row.equals(state.group(row.name()))
-                && step.arrangement().hosts().stream()
+                && step.layout().hosts().stream()
                         .allMatch(host ->
                                 row.replicaOn(host) != null || state.hosts().contains(host));
     }
 
-    private String declare(CatalogueCommand.Declare command, Map<String, Arrangement> arrangements) {
+    private String declare(CatalogueCommand.Declare command, Map<String, GroupLayout> layouts) {
         CatalogueState before = state;
         Set<String> names = new HashSet<>();
         for (Declaration declared : command.declarations()) {
@@ -121,24 +121,24 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         List<GroupRow> adopted = due.stream()
                 .flatMap(declared -> before.all(declared.name()).stream())
                 .toList();
-        CatalogueState next = new Transition(before).declare(missing, command.seed(), arrangements, adopted);
+        CatalogueState next = new Transition(before).declare(missing, command.seed(), layouts, adopted);
         int added = next.groups().size() - before.groups().size();
         String refusal = before.lackOfRoom(added);
-        if (refusal == null && arrangements.isEmpty() && !hasRoom(next)) {
+        if (refusal == null && layouts.isEmpty() && !hasRoom(next)) {
             refusal =
                     "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
                             + " at most " + CatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
         } else if (refusal == null && before.hosts().isEmpty()) {
             refusal = "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
-        } else if (refusal == null && areOnVoters(arrangements) && hasRoom(next)) {
+        } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
             // Otherwise the groups are still missing, and their host declares them again.
             publish(next);
         }
         return refusal == null ? ACCEPTED : refusal;
     }
 
-    private boolean areOnVoters(Map<String, Arrangement> arrangements) {
-        return arrangements.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
+    private boolean areOnVoters(Map<String, GroupLayout> layouts) {
+        return layouts.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
     }
 
     /** Whether no host gets replicas beyond its limit. */
@@ -154,7 +154,7 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         return publishIf(
                 command.firstKey() == state.nextKey()
                         && areNew(command.declare().declarations())
-                        && areOnVoters(command.arrangements()),
+                        && areOnVoters(command.layouts()),
                 () -> new Transition(state).create(command));
     }
 

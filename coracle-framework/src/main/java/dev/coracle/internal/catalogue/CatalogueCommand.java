@@ -119,16 +119,16 @@ public sealed interface CatalogueCommand {
     /**
      * Like {@link Declare}, for groups that run on some of the hosts.
      *
-     * @param arrangements one for each declared group, by its name
+     * @param layouts one for each declared group, by its name
      */
-    record Place(Declare declare, Map<String, Arrangement> arrangements) implements CatalogueCommand {
+    record Place(Declare declare, Map<String, GroupLayout> layouts) implements CatalogueCommand {
         private static final int TAG = 3;
 
         public Place {
-            arrangements = Collections.unmodifiableMap(new TreeMap<>(arrangements));
+            layouts = Collections.unmodifiableMap(new TreeMap<>(layouts));
             for (Declaration declared : declare.declarations()) {
-                if (!arrangements.keySet().containsAll(declared.groupNames())) {
-                    throw new IllegalArgumentException("arrangements: \"" + declared.name() + "\" lacks one");
+                if (!layouts.keySet().containsAll(declared.groupNames())) {
+                    throw new IllegalArgumentException("layouts: \"" + declared.name() + "\" lacks one");
                 }
             }
         }
@@ -136,11 +136,11 @@ public sealed interface CatalogueCommand {
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            Arrangement.writeAll(arrangements, out);
+            GroupLayout.writeAll(layouts, out);
         }
 
         private static Place read(ByteReader in) throws MalformedException {
-            return new Place(Declare.read(in), Arrangement.readAll(in));
+            return new Place(Declare.read(in), GroupLayout.readAll(in));
         }
     }
 
@@ -149,7 +149,7 @@ public sealed interface CatalogueCommand {
         private static final int TAG = 4;
 
         /** Applies only to the row for which it was planned. */
-        public record Step(GroupRow expected, Arrangement arrangement) {}
+        public record Step(GroupRow expected, GroupLayout layout) {}
 
         public Rearrange {
             steps = List.copyOf(steps);
@@ -160,14 +160,14 @@ public sealed interface CatalogueCommand {
             out.int8(TAG).int32(steps.size());
             for (Step step : steps) {
                 step.expected.write(out);
-                step.arrangement.write(out);
+                step.layout.write(out);
             }
         }
 
         private static Rearrange read(ByteReader in) throws MalformedException {
             List<Step> steps = new ArrayList<>();
             for (int i = in.count("steps", 1); i > 0; i--) {
-                steps.add(new Step(GroupRow.read(in), Arrangement.read(in)));
+                steps.add(new Step(GroupRow.read(in), GroupLayout.read(in)));
             }
             return new Rearrange(steps);
         }
@@ -212,21 +212,21 @@ public sealed interface CatalogueCommand {
     /**
      * Creates groups at run time: all of them, or none.
      *
-     * @param arrangements by name. A group without one runs on every voter
+     * @param layouts by name. A group without one runs on every voter
      * @param firstKey the catalogue's next key when this was planned. So a late copy cannot bring a deleted group back
      */
-    record Create(Declare declare, Map<String, Arrangement> arrangements, long firstKey) implements CatalogueCommand {
+    record Create(Declare declare, Map<String, GroupLayout> layouts, long firstKey) implements CatalogueCommand {
         private static final int TAG = 7;
 
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            Arrangement.writeAll(arrangements, out);
+            GroupLayout.writeAll(layouts, out);
             out.int64(firstKey);
         }
 
         private static Create read(ByteReader in) throws MalformedException {
-            return new Create(Declare.read(in), Arrangement.readAll(in), in.int64("firstKey"));
+            return new Create(Declare.read(in), GroupLayout.readAll(in), in.int64("firstKey"));
         }
     }
 

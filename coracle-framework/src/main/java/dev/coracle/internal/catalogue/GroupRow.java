@@ -162,8 +162,8 @@ public record GroupRow(
 
     /** Encodes the row, for a snapshot or a reply. */
     public void write(ByteWriter out) {
-        int wish = (assignment == null ? 0 : ASSIGNED) | (created ? CREATED : 0) | (seed == null ? 0 : SEEDED);
-        traits.write(out.int8(wish).int64(id).text(name));
+        int flags = (assignment == null ? 0 : ASSIGNED) | (created ? CREATED : 0) | (seed == null ? 0 : SEEDED);
+        traits.write(out.int8(flags).int64(id).text(name));
         out.int64(clusterId).ids(firstMembers).int32(additions).int32(replicas.size());
         replicas.forEach(replica -> replica.write(out));
         if (assignment != null) {
@@ -175,9 +175,9 @@ public record GroupRow(
     }
 
     public static GroupRow read(ByteReader in) throws MalformedException {
-        int wish = in.int8("wish");
+        int flags = in.int8("flags");
         ByteReader.require(
-                (wish & ~(ASSIGNED | CREATED | SEEDED)) == 0, "wish", wish + " is not known here, update this node");
+                (flags & ~(ASSIGNED | CREATED | SEEDED)) == 0, "flags", flags + " is not known here, update this node");
         try {
             long id = in.int64("id");
             String name = in.text("name");
@@ -189,8 +189,8 @@ public record GroupRow(
             for (int i = in.count("replicas", 17); i > 0; i--) {
                 replicas.add(ReplicaRow.read(in));
             }
-            Assignment assignment = (wish & ASSIGNED) == 0 ? null : Assignment.read(in);
-            Seed seed = (wish & SEEDED) == 0 ? null : Seed.read(in);
+            Assignment assignment = (flags & ASSIGNED) == 0 ? null : Assignment.read(in);
+            Seed seed = (flags & SEEDED) == 0 ? null : Seed.read(in);
             return new GroupRow(
                     id,
                     name,
@@ -200,7 +200,7 @@ public record GroupRow(
                     additions,
                     replicas,
                     assignment,
-                    (wish & CREATED) != 0,
+                    (flags & CREATED) != 0,
                     seed);
         } catch (IllegalArgumentException e) {
             throw new MalformedException("group", String.valueOf(e.getMessage()));

@@ -48,10 +48,10 @@ final class Transition {
 
     /** Creates the groups of declarations whose names are free, and marks some that exist as declared. */
     CatalogueState declare(
-            List<Declaration> missing, long seed, Map<String, Arrangement> arrangements, List<GroupRow> adopted) {
+            List<Declaration> missing, long seed, Map<String, GroupLayout> layouts, List<GroupRow> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
         before.values().forEach(row -> clusterIds.add(row.clusterId()));
-        missing.forEach(declared -> add(declared, seed, arrangements, clusterIds, false));
+        missing.forEach(declared -> add(declared, seed, layouts, clusterIds, false));
         adopted.forEach(row -> put(row.declared()));
         return state();
     }
@@ -60,7 +60,7 @@ final class Transition {
     CatalogueState create(Create command) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
         for (Declaration declared : command.declare().declarations()) {
-            add(declared, command.declare().seed(), command.arrangements(), clusterIds, takeName(declared));
+            add(declared, command.declare().seed(), command.layouts(), clusterIds, takeName(declared));
         }
         return state();
     }
@@ -74,11 +74,7 @@ final class Transition {
 
     /** Gives each group a first member on each host, unless it is arranged. */
     private void add(
-            Declaration declared,
-            long seed,
-            Map<String, Arrangement> arrangements,
-            Set<Long> clusterIds,
-            boolean created) {
+            Declaration declared, long seed, Map<String, GroupLayout> layouts, Set<Long> clusterIds, boolean created) {
         setShards(declared.name(), declared.shards());
         for (String name : declared.groupNames()) {
             long id = nextGroup++;
@@ -88,7 +84,7 @@ final class Transition {
                 clusterId++;
             }
             List<ReplicaRow> replicas = new ArrayList<>();
-            Arrangement arranged = arrangements.get(name);
+            GroupLayout arranged = layouts.get(name);
             List<Long> first = arranged == null ? hosts : arranged.hosts();
             Assignment assignment =
                     arranged == null ? null : arranged.assignment().withoutTarget();
@@ -176,7 +172,7 @@ final class Transition {
 
     CatalogueState rearrange(List<Rearrange.Step> steps) {
         for (Rearrange.Step step : steps) {
-            Arrangement next = step.arrangement();
+            GroupLayout next = step.layout();
             put(placed(step.expected(), next.hosts(), Set.of(), next.assignment()));
         }
         return state();

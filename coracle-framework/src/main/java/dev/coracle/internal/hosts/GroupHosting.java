@@ -165,10 +165,10 @@ final class GroupHosting implements Hosting {
                 () -> parts().replicas().own(),
                 files,
                 world.threads());
-        Map<String, Integer> wishes = new TreeMap<>(declared.replicas());
-        wishes.values().removeIf(count -> count == 0);
+        Map<String, Integer> replicaCounts = new TreeMap<>(declared.replicas());
+        replicaCounts.values().removeIf(count -> count == 0);
         Placement placement = new Placement(
-                catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources, wishes, profile::get);
+                catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources, replicaCounts, profile::get);
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
         ReplicaSet replicas =

@@ -26,7 +26,7 @@ import dev.coracle.internal.hosts.root.Placement;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.NodeStart;
-import dev.coracle.internal.process.HostEngine;
+import dev.coracle.internal.process.ProcessEngine;
 import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
@@ -101,7 +101,7 @@ public final class RunningHost {
         RunningHost host = null;
         boolean started = false;
         try {
-            HostEngine.start(ofRoot, hosting.rootWorld(), hosting);
+            ProcessEngine.start(ofRoot, hosting.rootWorld(), hosting);
             host = new RunningHost(hosting.parts(), world.threads());
             host.startGroups(hosting, declared.entries(), settings.startTimeoutNanos());
             started = true;

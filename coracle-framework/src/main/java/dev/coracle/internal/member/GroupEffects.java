@@ -3,22 +3,22 @@ package dev.coracle.internal.member;
 import dev.coracle.Usage;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.leader.Activation;
 import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Admission;
-import dev.coracle.internal.effects.leader.Alarms;
+import dev.coracle.internal.effects.leader.BeginPolicy;
 import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.effects.leader.Control;
-import dev.coracle.internal.effects.leader.Couriers;
+import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.effects.leader.EffectReport;
-import dev.coracle.internal.effects.leader.Lanes;
-import dev.coracle.internal.effects.leader.LeaderWork;
-import dev.coracle.internal.effects.leader.LeaderWorker;
+import dev.coracle.internal.effects.leader.EffectThread;
 import dev.coracle.internal.effects.leader.Limits;
 import dev.coracle.internal.effects.leader.MessageIntake;
+import dev.coracle.internal.effects.leader.MessageSender;
+import dev.coracle.internal.effects.leader.OutboxDispatcher;
 import dev.coracle.internal.effects.leader.Pacer;
 import dev.coracle.internal.effects.leader.Proposals;
 import dev.coracle.internal.effects.leader.Publishers;
+import dev.coracle.internal.effects.leader.TimerFiring;
 import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.MemberView;
@@ -32,10 +32,10 @@ import java.util.stream.Stream;
 public final class GroupEffects implements AutoCloseable {
     final Admission admission;
     final MessageIntake<?> intake;
-    final LeaderWork work;
+    final EffectLoop work;
     private final EffectState state;
     private final Limits limits;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
     private final EffectReport report;
     private final ClockCheck clocks;
     private final Control control;
@@ -53,34 +53,39 @@ public final class GroupEffects implements AutoCloseable {
         state = rules.state();
         limits = new Limits(state, settings, resources.threads.heap());
         // A host runs the workers of this name where the application cannot block them.
-        worker = new LeaderWorker(() -> resources.threads.worker(
+        worker = new EffectThread(() -> resources.threads.worker(
                 "coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
         Pacer pacer = new Pacer(limits, proposals, worker, resources.log);
 
-        Activation activation =
-                new Activation(rules, settings, identity, proposals, resources.timer, gate, context.versions());
+        BeginPolicy beginPolicy =
+                new BeginPolicy(rules, settings, identity, proposals, resources.timer, gate, context.versions());
         AddressBook addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
-        Lanes lanes = new Lanes(
+        OutboxDispatcher dispatcher = new OutboxDispatcher(
                 state,
                 new Publishers(settings, resources.threads::publishers, identity.clusterId()),
-                new Couriers(addresses, proposals, gate, limits),
+                new MessageSender(addresses, proposals, gate, limits),
                 proposals,
                 worker,
                 resources.log);
-        work = new LeaderWork(
-                activation, addresses, lanes, new Alarms(state, limits, pacer, proposals, worker), proposals, worker);
-        report = new EffectReport(state, limits, lanes, proposals, identity.clusterId());
+        work = new EffectLoop(
+                beginPolicy,
+                addresses,
+                dispatcher,
+                new TimerFiring(state, limits, pacer, proposals, worker),
+                proposals,
+                worker);
+        report = new EffectReport(state, limits, dispatcher, proposals, identity.clusterId());
         clocks = new ClockCheck(state, proposals, view::members, context.caller(), worker);
         admission = new Admission(
                 state,
-                activation,
+                beginPolicy,
                 limits,
                 pacer,
                 report,
                 settings,
                 context.dialect().format(),
                 resources.timing.clock());
-        intake = new MessageIntake<>(settings, state, activation, limits, pacer, report, proposals);
+        intake = new MessageIntake<>(settings, state, beginPolicy, limits, pacer, report, proposals);
         control = new Control(state, report, proposals, work, identity.clusterId());
         state.onChange(growthBytes -> {
             pacer.onGrowth(growthBytes);

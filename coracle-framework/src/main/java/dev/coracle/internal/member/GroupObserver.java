@@ -4,7 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.leader.LeaderWork;
+import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.membership.MembershipProtocol;
@@ -25,7 +25,7 @@ public final class GroupObserver implements RaftObserver {
     private final Supplier<MembershipProtocol> protocol;
     private final Route route;
     private final QueryRunner<?, ?> queries;
-    private final LeaderWork effects;
+    private final EffectLoop effects;
     private final PendingJoiners joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -41,7 +41,7 @@ public final class GroupObserver implements RaftObserver {
             Supplier<MembershipProtocol> protocol,
             Route route,
             QueryRunner<?, ?> queries,
-            LeaderWork effects,
+            EffectLoop effects,
             PendingJoiners joiners,
             ListenerNotifier listeners,
             World.Worker worker,

@@ -18,7 +18,7 @@ import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.effects.leader.DeliverTask;
-import dev.coracle.internal.effects.leader.Delivery;
+import dev.coracle.internal.effects.leader.MessageBatch;
 import dev.coracle.internal.effects.leader.MessageIntake;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.local.NodeSlot;
@@ -202,7 +202,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.OPEN_SESSION -> OpenSessionTask.read(in);
             case CallKind.REQUIRE_VERSION -> gate.readTask(in);
             case CallKind.CLOSE_SESSION -> CloseSessionTask.read(in);
-            case CallKind.DELIVER -> new DeliverTask(Delivery.read(in), messages);
+            case CallKind.DELIVER -> new DeliverTask(MessageBatch.read(in), messages);
             case CallKind.EFFECTS -> ControlTask.read(in, effects);
             default -> throw new MalformedException("kind", kind + " is not known here");
         };

@@ -118,7 +118,7 @@ class CatalogueTest {
         };
         apply.accept(new CatalogueCommand.Place(
                 new CatalogueCommand.Declare(List.of(new Declaration("few", 0, COUNTER, 0)), 9),
-                Map.of("few", new Arrangement(List.of(1L, 2L), new Assignment(2, 2, 2, 0)))));
+                Map.of("few", new GroupLayout(List.of(1L, 2L), new Assignment(2, 2, 2, 0)))));
         apply.accept(move(4));
         apply.accept(new CatalogueCommand.Settle(List.of(new CatalogueCommand.Settle.Report("few", 13, true))));
         apply.accept(new CatalogueCommand.Pause(true));
@@ -128,7 +128,7 @@ class CatalogueTest {
     private CatalogueCommand move(long target) {
         return new CatalogueCommand.Rearrange(List.of(new CatalogueCommand.Rearrange.Step(
                 catalogue.state().group("few"),
-                new Arrangement(List.of(2L, target), new Assignment(2, 2, 2, target)))));
+                new GroupLayout(List.of(2L, target), new Assignment(2, 2, 2, target)))));
     }
 
     /** The files of {@code catalogue-2} were written when assignments were introduced. Never write them again. */

@@ -23,7 +23,7 @@ final class Acknowledgements {
     private static final int ID_BYTES = 25;
 
     private final Proposals proposals;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
 
     /** In the order of their arrival, so that none is passed over for ever. */
     private final Map<Address, EffectId> unlogged = new LinkedHashMap<>();
@@ -33,7 +33,7 @@ final class Acknowledgements {
 
     private boolean busy;
 
-    Acknowledgements(Proposals proposals, LeaderWorker worker) {
+    Acknowledgements(Proposals proposals, EffectThread worker) {
         this.proposals = proposals;
         this.worker = worker;
     }

@@ -30,7 +30,7 @@ public final class AddressBook {
     private final EffectState state;
     private final Recipients recipients;
     private final Proposals proposals;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
     private final long ownCluster;
 
     /** The number of deleted groups at the last sweep that found nothing. Confined to the worker, like {@link #sweeping}. */
@@ -39,7 +39,7 @@ public final class AddressBook {
     private boolean sweeping;
 
     public AddressBook(
-            EffectState state, Recipients recipients, Proposals proposals, LeaderWorker worker, long ownCluster) {
+            EffectState state, Recipients recipients, Proposals proposals, EffectThread worker, long ownCluster) {
         this.state = state;
         this.recipients = recipients;
         this.proposals = proposals;
@@ -72,7 +72,7 @@ public final class AddressBook {
         if (batch.address().kind() == Address.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
             reply.failed(
                     Replies.refused(
-                            Couriers.GAP
+                            MessageSender.GAP
                                     + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`"));
             return;
         } else if (batch.address().kind() == Address.Kind.GROUP

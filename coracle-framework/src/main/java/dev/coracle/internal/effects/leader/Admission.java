@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Keeps commands out of the log until effects have begun, and while the group's effects exceed a limit. */
 public final class Admission implements CommandGate {
     private final EffectState state;
-    private final Activation activation;
+    private final BeginPolicy beginPolicy;
     private final Limits limits;
     private final Pacer pacer;
     private final EffectReport report;
@@ -31,7 +31,7 @@ public final class Admission implements CommandGate {
 
     public Admission(
             EffectState state,
-            Activation activation,
+            BeginPolicy beginPolicy,
             Limits limits,
             Pacer pacer,
             EffectReport report,
@@ -39,7 +39,7 @@ public final class Admission implements CommandGate {
             LogFormat format,
             Clock clock) {
         this.state = state;
-        this.activation = activation;
+        this.beginPolicy = beginPolicy;
         this.limits = limits;
         this.pacer = pacer;
         this.report = report;
@@ -62,10 +62,10 @@ public final class Admission implements CommandGate {
             reply.failed(Replies.failure(
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
-        } else if (!activation.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
+        } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
             propose.accept(reply);
         } else if (hasRoom(data, reply)) {
-            activation.beforeCommand(
+            beginPolicy.beforeCommand(
                     needed,
                     deadlineNanos,
                     reply,

@@ -30,7 +30,7 @@ public final class ClockCheck {
     private final Supplier<List<Member>> members;
     private final Caller caller;
     private final Timing timing;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
     private final AtomicLong dueNanos;
 
     /** By how much each member is ahead at least; negative if it is behind. */
@@ -41,7 +41,7 @@ public final class ClockCheck {
             Proposals proposals,
             Supplier<List<Member>> members,
             Caller caller,
-            LeaderWorker worker) {
+            EffectThread worker) {
         this.state = state;
         this.node = proposals.node();
         this.members = members;

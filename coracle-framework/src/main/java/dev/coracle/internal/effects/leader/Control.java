@@ -10,7 +10,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Performs operators' requests on a leader that has caught up. Thread-safe. */
-public record Control(EffectState state, EffectReport report, Proposals proposals, LeaderWork work, long clusterId) {
+public record Control(EffectState state, EffectReport report, Proposals proposals, EffectLoop work, long clusterId) {
     void perform(ControlTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
         // The clock may have been set forward.
         work.wake();

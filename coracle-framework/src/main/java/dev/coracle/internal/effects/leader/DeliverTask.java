@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param intake does the work on the leader; null in the sender, whose route always encodes the task
  */
-public record DeliverTask(Delivery delivery, @Nullable MessageIntake<?> intake) implements LeaderTask<Receipt> {
+public record DeliverTask(MessageBatch delivery, @Nullable MessageIntake<?> intake) implements LeaderTask<Receipt> {
     @Override
     public int kind() {
         return CallKind.DELIVER;

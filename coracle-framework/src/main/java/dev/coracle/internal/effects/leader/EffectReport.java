@@ -23,14 +23,15 @@ public final class EffectReport {
 
     private final EffectState state;
     private final Limits limits;
-    private final Lanes lanes;
+    private final OutboxDispatcher dispatcher;
     private final Proposals proposals;
     private final long clusterId;
 
-    public EffectReport(EffectState state, Limits limits, Lanes lanes, Proposals proposals, long clusterId) {
+    public EffectReport(
+            EffectState state, Limits limits, OutboxDispatcher dispatcher, Proposals proposals, long clusterId) {
         this.state = state;
         this.limits = limits;
-        this.lanes = lanes;
+        this.dispatcher = dispatcher;
         this.proposals = proposals;
         this.clusterId = clusterId;
     }
@@ -71,13 +72,13 @@ public final class EffectReport {
     }
 
     private String problemOf(Address address) {
-        String problem = leads() ? lanes.problemOf(address) : "";
-        // A lane learns of the release only at its next try.
+        String problem = leads() ? dispatcher.problemOf(address) : "";
+        // The dispatcher learns of the release only at its next try.
         return problem.equals(Publishers.HELD) && state.origin().publishingCluster() == clusterId ? "" : problem;
     }
 
     boolean hasGap(String group) {
-        return problemOf(Address.ofGroup(group)).startsWith(Couriers.GAP);
+        return problemOf(Address.ofGroup(group)).startsWith(MessageSender.GAP);
     }
 
     /** Only the leader warns, since all members have the same effects. */

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class MessageIntake<C> {
     private final Settings<C, ?, ?> settings;
     private final EffectState state;
-    private final Activation activation;
+    private final BeginPolicy beginPolicy;
     private final Limits limits;
     private final Pacer pacer;
     private final EffectReport report;
@@ -40,14 +40,14 @@ public final class MessageIntake<C> {
     public MessageIntake(
             Settings<C, ?, ?> settings,
             EffectState state,
-            Activation activation,
+            BeginPolicy beginPolicy,
             Limits limits,
             Pacer pacer,
             EffectReport report,
             Proposals proposals) {
         this.settings = settings;
         this.state = state;
-        this.activation = activation;
+        this.beginPolicy = beginPolicy;
         this.limits = limits;
         this.pacer = pacer;
         this.report = report;
@@ -55,13 +55,13 @@ public final class MessageIntake<C> {
     }
 
     /** Runs the application's codec and check. */
-    void take(Delivery delivery, long deadlineNanos, Reply<Receipt> reply) {
+    void take(MessageBatch delivery, long deadlineNanos, Reply<Receipt> reply) {
         // What this member has applied is committed, even if it is a new leader that lags.
         Receipt known = state.receiptFor(delivery.sender());
         Limits.Part full = fullFor(delivery);
         if (settings.group.isEmpty()) {
             reply.failed(Replies.refused("only the groups of a RaftHost take messages"));
-        } else if (activation.hasIdentity() && !delivery.messages().get(0).id().isAfter(known.last())) {
+        } else if (beginPolicy.hasIdentity() && !delivery.messages().get(0).id().isAfter(known.last())) {
             reply.done(known);
         } else if (full != null) {
             reply.failed(report.overloaded(full));
@@ -74,7 +74,7 @@ public final class MessageIntake<C> {
         }
     }
 
-    private Limits.@Nullable Part fullFor(Delivery delivery) {
+    private Limits.@Nullable Part fullFor(MessageBatch delivery) {
         Limits.Part full = limits.full();
         return full != null
                         && limits.fill() > delivery.fill()
@@ -83,7 +83,7 @@ public final class MessageIntake<C> {
                 : null;
     }
 
-    private void checkAndPropose(Delivery delivery, long deadlineNanos, Reply<Receipt> reply)
+    private void checkAndPropose(MessageBatch delivery, long deadlineNanos, Reply<Receipt> reply)
             throws MalformedException {
         List<EffectEntry.Receive> entries = new ArrayList<>();
         Version needed = Version.NONE;
@@ -107,7 +107,7 @@ public final class MessageIntake<C> {
                     item.payload()));
             predecessor = item.id();
         }
-        activation.beforeMessages(needed, deadlineNanos, reply, () -> {
+        beginPolicy.beforeMessages(needed, deadlineNanos, reply, () -> {
             Collector collector = new Collector(entries.size(), reply);
             entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
                 // No message counts after one that was left out.

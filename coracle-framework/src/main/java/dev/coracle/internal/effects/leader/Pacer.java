@@ -40,7 +40,7 @@ public final class Pacer {
 
     private final Limits limits;
     private final Proposals proposals;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
     private final MemberLog log;
 
     // Guarded by this.
@@ -65,7 +65,7 @@ public final class Pacer {
 
     private volatile boolean used;
 
-    public Pacer(Limits limits, Proposals proposals, LeaderWorker worker, MemberLog log) {
+    public Pacer(Limits limits, Proposals proposals, EffectThread worker, MemberLog log) {
         this.limits = limits;
         this.proposals = proposals;
         this.worker = worker;

@@ -26,7 +26,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /** Hands events to the application's publishers. */
-public final class Publishers implements Carrier {
+public final class Publishers implements BatchSender {
     static final String HELD =
             "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
 
@@ -47,7 +47,7 @@ public final class Publishers implements Carrier {
     }
 
     @Override
-    public void carry(EffectState.Batch batch, Reply<Receipt> reply) {
+    public void send(EffectState.Batch batch, Reply<Receipt> reply) {
         String topic = batch.address().name();
         TopicPublisher<?> publisher = publishers.get(topic);
         if (batch.origin().publishingCluster() != clusterId) {

@@ -2,10 +2,10 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Arrangement;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupLayout;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.hosts.planner.Planner;
@@ -167,7 +167,7 @@ public final class GroupCreator {
         CatalogueCommand decide(CatalogueState state, Survey answers) {
             Planner planner = new Planner(state, answers, Set.of());
             Map<String, Declaration> added = new LinkedHashMap<>();
-            Map<String, Arrangement> arrangements = new TreeMap<>();
+            Map<String, GroupLayout> layouts = new TreeMap<>();
             int groups = 0;
             requests.replaceAll(request -> request.asDeclared(answers));
             for (Iterator<Request> each = requests.iterator(); each.hasNext(); ) {
@@ -179,7 +179,7 @@ public final class GroupCreator {
                         NewGroups.requireRoom(
                                 state, (long) groups + group.groupNames().size());
                         int count = types.replicas().getOrDefault(group.traits().type(), 0);
-                        Map<String, Arrangement> placed = new TreeMap<>();
+                        Map<String, GroupLayout> placed = new TreeMap<>();
                         group.groupNames()
                                 .forEach(name -> placed.put(
                                         name,
@@ -187,7 +187,7 @@ public final class GroupCreator {
                         added.put(group.name(), group);
                         groups += placed.size();
                         if (count > 0) {
-                            arrangements.putAll(placed);
+                            layouts.putAll(placed);
                         }
                     }
                 } catch (IllegalArgumentException e) {
@@ -204,7 +204,7 @@ public final class GroupCreator {
                     ? null
                     : new CatalogueCommand.Create(
                             new CatalogueCommand.Declare(List.copyOf(added.values()), random.nextLong()),
-                            arrangements,
+                            layouts,
                             state.nextKey());
         }
 

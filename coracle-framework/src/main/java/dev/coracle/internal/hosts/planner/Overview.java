@@ -102,16 +102,15 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
     /** Leaves out the steps that change no hosts. */
     private List<PlacementStatus.Move> planned() {
         return Stream.concat(plan.due().stream(), plan.later().stream())
-                .filter(step ->
-                        !step.arrangement().hosts().equals(step.expected().hosts(false)))
+                .filter(step -> !step.layout().hosts().equals(step.expected().hosts(false)))
                 .map(Overview::move)
                 .toList();
     }
 
     private static PlacementStatus.Move move(Rearrange.Step step) {
         List<Long> from = new ArrayList<>(step.expected().hosts());
-        from.removeAll(step.arrangement().hosts());
+        from.removeAll(step.layout().hosts());
         return new PlacementStatus.Move(
-                step.expected().name(), from, step.arrangement().assignment().target());
+                step.expected().name(), from, step.layout().assignment().target());
     }
 }

@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.catalogue.Arrangement;
 import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupLayout;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import java.util.ArrayDeque;
@@ -94,7 +94,7 @@ public final class Planner {
      *
      * @throws IllegalArgumentException if there is none, or they become full meanwhile
      */
-    public Map<String, Arrangement> place(Declaration declared, int replicas) {
+    public Map<String, GroupLayout> place(Declaration declared, int replicas) {
         return place(
                 declared.groupNames(),
                 declared.traits().type(),
@@ -108,7 +108,7 @@ public final class Planner {
      * @param replicas 0 for one on every voter; only the leader of the result counts then
      * @throws IllegalArgumentException if too few hosts can take it
      */
-    public Arrangement placeNow(String group, String type, int replicas) {
+    public GroupLayout placeNow(String group, String type, int replicas) {
         int wanted = replicas == 0
                 ? state.hosts().size()
                 : Math.min(replicas, state.hosts().size());
@@ -127,8 +127,8 @@ public final class Planner {
         return new IllegalArgumentException("too few hosts can take \"" + group + "\": " + refusals(type, List.of()));
     }
 
-    private Map<String, Arrangement> place(List<String> groups, String type, int replicas, int needed) {
-        Map<String, Arrangement> arrangements = new LinkedHashMap<>();
+    private Map<String, GroupLayout> place(List<String> groups, String type, int replicas, int needed) {
+        Map<String, GroupLayout> layouts = new LinkedHashMap<>();
         for (String name : groups) {
             List<Long> hosts = new ArrayList<>();
             for (int i = 0; i < replicas; i++) {
@@ -147,9 +147,9 @@ public final class Planner {
                     .forEach(hosts::add);
             loads.add(type, hosts, leader, 1);
             int minVoters = Math.min(replicas, state.hosts().size());
-            arrangements.put(name, new Arrangement(hosts, new Assignment(replicas, minVoters, leader, 0)));
+            layouts.put(name, new GroupLayout(hosts, new Assignment(replicas, minVoters, leader, 0)));
         }
-        return arrangements;
+        return layouts;
     }
 
     /**
@@ -430,7 +430,7 @@ public final class Planner {
                         && (target == 0 || survey.answers(host)))
                 .count();
         int minVoters = (int) Math.min(replicas, state.hosts().size() + waiting);
-        Arrangement next = new Arrangement(hosts, new Assignment(replicas, minVoters, leader, target));
+        GroupLayout next = new GroupLayout(hosts, new Assignment(replicas, minVoters, leader, target));
         if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
             return false;
         }
@@ -454,7 +454,7 @@ public final class Planner {
         List<Rearrange.Step> due = new ArrayList<>();
         List<Rearrange.Step> later = new ArrayList<>();
         for (Rearrange.Step step : steps) {
-            long target = step.arrangement().assignment().target();
+            long target = step.layout().assignment().target();
             (target == 0 || target == step.expected().target() || moves.merge(target, 1, Integer::sum) <= MOVES_PER_HOST
                             ? due
                             : later)

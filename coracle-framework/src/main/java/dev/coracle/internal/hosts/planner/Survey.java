@@ -96,13 +96,13 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return agreed(hosts, HostProfile::leaderZone);
     }
 
-    private <T> Optional<T> agreed(List<Long> hosts, Function<HostProfile, @Nullable T> wish) {
-        List<T> wishes = hosts.stream()
+    private <T> Optional<T> agreed(List<Long> hosts, Function<HostProfile, @Nullable T> setting) {
+        List<T> values = hosts.stream()
                 .map(profiles::get)
                 .filter(Objects::nonNull)
-                .<T>flatMap(profile -> Optional.ofNullable(wish.apply(profile)).stream())
+                .<T>flatMap(profile -> Optional.ofNullable(setting.apply(profile)).stream())
                 .distinct()
                 .toList();
-        return wishes.size() == 1 ? Optional.of(wishes.get(0)) : Optional.empty();
+        return values.size() == 1 ? Optional.of(values.get(0)) : Optional.empty();
     }
 }

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.Arrangement;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupLayout;
 import dev.coracle.internal.hosts.planner.Planner;
 import dev.coracle.internal.hosts.planner.Survey;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
         }
         Planner planner = new Planner(state, answers, Set.of());
         List<Declaration> possible = new ArrayList<>();
-        Map<String, Arrangement> arrangements = new TreeMap<>();
+        Map<String, GroupLayout> layouts = new TreeMap<>();
         Map<String, List<Long>> lacking = new TreeMap<>();
         String reason = "";
         boolean needsHosts = false;
@@ -49,7 +49,7 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
                     .toList();
             if (planner.takers(type).size() > state.hosts().size() / 2) {
                 try {
-                    arrangements.putAll(planner.place(declared, Objects.requireNonNull(replicas.get(type))));
+                    layouts.putAll(planner.place(declared, Objects.requireNonNull(replicas.get(type))));
                     possible.add(declared);
                 } catch (IllegalArgumentException full) {
                     reason = full.getMessage() + ". Add hosts";
@@ -62,7 +62,7 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
             }
         }
         CatalogueCommand command =
-                new CatalogueCommand.Place(new CatalogueCommand.Declare(possible, missing.seed()), arrangements);
+                new CatalogueCommand.Place(new CatalogueCommand.Declare(possible, missing.seed()), layouts);
         return new Draft(possible.isEmpty() ? null : command, lacking, reason, needsHosts);
     }
 }

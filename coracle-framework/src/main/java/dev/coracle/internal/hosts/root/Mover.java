@@ -55,7 +55,7 @@ public final class Mover {
     private final Timing timing;
 
     /** Whether a type of this host has a number of replicas. */
-    private final boolean hasWishes;
+    private final boolean hasReplicaCounts;
 
     /** Since when the target of a group's move has had trouble, by the id of the group. */
     private final Map<Long, Long> troubleNanos = new HashMap<>();
@@ -80,7 +80,7 @@ public final class Mover {
             Supplier<Membership> hosts,
             World.Worker worker,
             Timing timing,
-            boolean hasWishes) {
+            boolean hasReplicaCounts) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
@@ -89,7 +89,7 @@ public final class Mover {
         this.hosts = hosts;
         this.worker = worker;
         this.timing = timing;
-        this.hasWishes = hasWishes;
+        this.hasReplicaCounts = hasReplicaCounts;
     }
 
     List<String> warnings() {
@@ -97,12 +97,12 @@ public final class Mover {
     }
 
     /**
-     * Called with each state of the catalogue. A cluster without assignments, wishes for them or deletions does nothing.
+     * Called with each state of the catalogue. A cluster without assignments, replica counts or deletions does nothing.
      *
      * @param isUrgent false if groups were merely created or deleted, which can wait for the next regular round
      */
     void onState(CatalogueState state, boolean isUrgent) {
-        if (!started && (hasWishes || state.hasAssignments() || state.deleted() > 0)) {
+        if (!started && (hasReplicaCounts || state.hasAssignments() || state.deleted() > 0)) {
             started = true;
             // Hosts come and go without a change of the catalogue.
             worker.repeat(this::check, timing.electionNanos());

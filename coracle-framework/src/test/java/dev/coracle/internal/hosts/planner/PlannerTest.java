@@ -35,7 +35,7 @@ class PlannerTest {
     /** The zone of each member. */
     private final Map<Long, String> zones = new TreeMap<>();
 
-    private final Map<String, Integer> wishes = new TreeMap<>();
+    private final Map<String, Integer> replicaCounts = new TreeMap<>();
     private final Set<Long> learners = new HashSet<>();
     private final Set<Long> silent = new HashSet<>();
     private final Set<Long> full = new HashSet<>();
@@ -71,7 +71,7 @@ class PlannerTest {
                         id,
                         zone,
                         leaderZone,
-                        withoutTypes.contains(id) ? Map.of() : wishes,
+                        withoutTypes.contains(id) ? Map.of() : replicaCounts,
                         full.contains(id) ? "it is full" : "",
                         all,
                         Set.of(),
@@ -85,7 +85,7 @@ class PlannerTest {
     }
 
     private void declare(String name, int shards, int replicas) {
-        wishes.put(name, replicas);
+        replicaCounts.put(name, replicas);
         Declaration declared = new Declaration(name, shards, new GroupTraits(name, "", false), 0);
         CatalogueCommand.Declare declare = new CatalogueCommand.Declare(List.of(declared), 1);
         apply(
@@ -250,7 +250,7 @@ class PlannerTest {
     void groupsOnEveryHostTakeANumberOnceAllHostsAnswer() {
         addHosts("", "", "", "");
         declare("carts", 8, 0);
-        wishes.put("carts", 3);
+        replicaCounts.put("carts", 3);
         silent.add(4L);
         settle();
         assertThat(catalogue.state().hasAssignments()).isFalse();

@@ -63,9 +63,9 @@ final class PlacementTrial {
     private final @Nullable TenantLedger ledger;
 
     /** The number of replicas that starting hosts want for each declaration; 0 for one on every host. */
-    private final Map<String, Integer> wishes = new TreeMap<>();
+    private final Map<String, Integer> replicaCounts = new TreeMap<>();
 
-    /** The declaration whose wish may change once, and the hosts that have started since. */
+    /** The declaration whose replica count may change once, and the hosts that have started since. */
     private String changing = "";
 
     private @Nullable Set<Integer> upgraded;
@@ -112,13 +112,13 @@ final class PlacementTrial {
         boolean changes = changing.isEmpty() && groups.get(0).name().equals(name);
         changing = changes ? name : changing;
         int replicas = changes && random.nextBoolean() ? 0 : USUAL_REPLICAS;
-        wishes.put(name, replicas);
+        replicaCounts.put(name, replicas);
         groups.forEach(group -> group.setReplicaCounts(Set.of(replicas)));
     }
 
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withReplicas(
             GroupType<C, R, S> type) {
-        int replicas = wishes.getOrDefault(type.name(), 0);
+        int replicas = replicaCounts.getOrDefault(type.name(), 0);
         return replicas == 0 ? type : type.replicas(replicas);
     }
 
@@ -184,7 +184,7 @@ final class PlacementTrial {
                 long lost = operator.lostId();
                 if (lost != 0
                         && operator.voters().size()
-                                <= wishes.values().stream()
+                                <= replicaCounts.values().stream()
                                         .mapToInt(count -> count)
                                         .max()
                                         .orElse(0)) {
@@ -226,7 +226,7 @@ final class PlacementTrial {
                         operator.onVoterReduction(drained);
                     }
                 }
-                case 7 -> changeWish();
+                case 7 -> changeReplicaCount();
                 case 8 -> {
                     if (!isInTrial.getAsBoolean() && random.nextInt(3) == 0) {
                         cutPower(zoneOf(host));
@@ -268,12 +268,12 @@ final class PlacementTrial {
                             failure -> {});
         }
 
-        private void changeWish() {
+        private void changeReplicaCount() {
             if (upgraded == null) {
-                int before = Objects.requireNonNull(wishes.get(changing));
+                int before = Objects.requireNonNull(replicaCounts.get(changing));
                 int after = before == 0 ? USUAL_REPLICAS : USUAL_REPLICAS + 1;
                 processes.note("hosts that start from now on want " + after + " replicas of " + changing);
-                wishes.put(changing, after);
+                replicaCounts.put(changing, after);
                 cluster.group(changing).setReplicaCounts(Set.of(before, after));
                 upgraded = new HashSet<>();
             }
@@ -286,7 +286,7 @@ final class PlacementTrial {
                     .forEach(processes::crash);
         }
 
-        /** Called after the faults. Resumes the moves, and completes the change of the wish. */
+        /** Called after the faults. Resumes the moves, and completes the change of the replica count. */
         void end() {
             over = true;
             Set<Integer> started = upgraded;
@@ -316,7 +316,7 @@ final class PlacementTrial {
 
         /** Waits until the replicas are where they should be, and have stayed there for a while. */
         void awaitRest() {
-            cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(wishes.get(changing))));
+            cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(replicaCounts.get(changing))));
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
             int looks = 0;
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
@@ -343,7 +343,7 @@ final class PlacementTrial {
             if (status.hosts().stream().anyMatch(host -> host.problem().contains("has failed"))) {
                 return AVOIDED;
             }
-            boolean isShort = wishes.values().stream()
+            boolean isShort = replicaCounts.values().stream()
                     .anyMatch(count -> count > operator.voters().size());
             if (status.moving().stream().anyMatch(move -> move.to() != 0 || !isShort)
                     || !status.planned().isEmpty()
@@ -351,7 +351,7 @@ final class PlacementTrial {
                 return "the status is " + status;
             }
             return Stream.concat(
-                            wishes.keySet().stream().map(this::unevenness),
+                            replicaCounts.keySet().stream().map(this::unevenness),
                             operator.voters().stream().map(this::strayFiles))
                     .filter(flaw -> !flaw.isEmpty())
                     .findFirst()
@@ -414,7 +414,7 @@ final class PlacementTrial {
             }
             cutPower(zoneOf(random.nextInt(zones)));
             for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
-                if (Objects.equals(wishes.get(group.name().split("/", -1)[0]), USUAL_REPLICAS)) {
+                if (Objects.equals(replicaCounts.get(group.name().split("/", -1)[0]), USUAL_REPLICAS)) {
                     RunSteps.require(
                             Invariant.ZONES_ARE_DISPENSABLE,
                             processes.runUntil(

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The one thread on which a leader works on its effects. It exists only once there is work. No application code runs on it. */
-public final class LeaderWorker implements AutoCloseable {
+public final class EffectThread implements AutoCloseable {
     private final Supplier<World.Worker> factory;
 
     /** Guarded by this, like {@link #closed}. */
@@ -17,7 +17,7 @@ public final class LeaderWorker implements AutoCloseable {
 
     private boolean closed;
 
-    public LeaderWorker(Supplier<World.Worker> factory) {
+    public EffectThread(Supplier<World.Worker> factory) {
         this.factory = factory;
     }
 

@@ -12,8 +12,8 @@ import java.util.TreeMap;
  *
  * @param hosts ascending. They include the assignment's leader, and its target if it has one
  */
-public record Arrangement(List<Long> hosts, Assignment assignment) {
-    public Arrangement {
+public record GroupLayout(List<Long> hosts, Assignment assignment) {
+    public GroupLayout {
         hosts = hosts.stream().distinct().sorted().toList();
         if (!hosts.contains(assignment.leader())
                 || (assignment.target() != 0 && !hosts.contains(assignment.target()))) {
@@ -25,18 +25,18 @@ public record Arrangement(List<Long> hosts, Assignment assignment) {
         assignment.write(out.ids(hosts));
     }
 
-    static Arrangement read(ByteReader in) throws MalformedException {
-        return new Arrangement(in.ids("hosts"), Assignment.read(in));
+    static GroupLayout read(ByteReader in) throws MalformedException {
+        return new GroupLayout(in.ids("hosts"), Assignment.read(in));
     }
 
-    static void writeAll(Map<String, Arrangement> byGroup, ByteWriter out) {
+    static void writeAll(Map<String, GroupLayout> byGroup, ByteWriter out) {
         out.int32(byGroup.size());
-        new TreeMap<>(byGroup).forEach((name, arrangement) -> arrangement.write(out.text(name)));
+        new TreeMap<>(byGroup).forEach((name, layout) -> layout.write(out.text(name)));
     }
 
-    static Map<String, Arrangement> readAll(ByteReader in) throws MalformedException {
-        Map<String, Arrangement> byGroup = new TreeMap<>();
-        for (int i = in.count("arrangements", 1); i > 0; i--) {
+    static Map<String, GroupLayout> readAll(ByteReader in) throws MalformedException {
+        Map<String, GroupLayout> byGroup = new TreeMap<>();
+        for (int i = in.count("layouts", 1); i > 0; i--) {
             byGroup.put(in.text("group"), read(in));
         }
         return byGroup;

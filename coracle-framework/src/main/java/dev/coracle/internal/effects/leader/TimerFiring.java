@@ -12,25 +12,25 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Logs an entry for each timer whose time has come. Confined to the leader's worker. */
-public final class Alarms {
+public final class TimerFiring {
     private static final int MAX_IN_FLIGHT = 512;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The longest sleep. It bounds the delay when the clock is set forward, and the alarms that the worker holds. */
+    /** The longest sleep. It bounds the delay when the clock is set forward, and the wake-ups that the worker holds. */
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     private final EffectState state;
     private final Limits limits;
     private final Pacer pacer;
     private final Proposals proposals;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
 
-    /** When the worker's alarms ring, by the monotonic clock; the earliest comes first. */
+    /** When the worker will wake up, by the monotonic clock; the earliest comes first. */
     private final Deque<Long> ringsAtNanos = new ArrayDeque<>();
 
     private boolean firing;
 
-    public Alarms(EffectState state, Limits limits, Pacer pacer, Proposals proposals, LeaderWorker worker) {
+    public TimerFiring(EffectState state, Limits limits, Pacer pacer, Proposals proposals, EffectThread worker) {
         this.state = state;
         this.limits = limits;
         this.pacer = pacer;
@@ -57,7 +57,7 @@ public final class Alarms {
 
     private void ringIn(long delayNanos, Runnable again) {
         long atNanos = proposals.timing().nanoTime() + delayNanos;
-        // The calendar has only milliseconds, so the same timer gives slightly different alarms.
+        // The calendar has only milliseconds, so the same timer gives slightly different wake-ups.
         if (ringsAtNanos.isEmpty() || ringsAtNanos.getFirst() - atNanos > TimeUnit.MILLISECONDS.toNanos(1)) {
             ringsAtNanos.addFirst(atNanos);
             worker.schedule(

@@ -13,7 +13,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 
 /** Delivers messages to the leaders of other groups. */
-public final class Couriers implements Carrier {
+public final class MessageSender implements BatchSender {
     /** Begins the problem of two groups that disagree about the last message between them. */
     static final String GAP = "the two groups are from different moments";
 
@@ -22,7 +22,7 @@ public final class Couriers implements Carrier {
     private final VersionGate gate;
     private final Limits limits;
 
-    public Couriers(AddressBook addresses, Proposals proposals, VersionGate gate, Limits limits) {
+    public MessageSender(AddressBook addresses, Proposals proposals, VersionGate gate, Limits limits) {
         this.addresses = addresses;
         this.proposals = proposals;
         this.gate = gate;
@@ -30,7 +30,7 @@ public final class Couriers implements Carrier {
     }
 
     @Override
-    public void carry(EffectState.Batch batch, Reply<Receipt> reply) {
+    public void send(EffectState.Batch batch, Reply<Receipt> reply) {
         Route route = addresses.routeFor(batch);
         if (route == null) {
             addresses.update(batch, reply);
@@ -40,7 +40,7 @@ public final class Couriers implements Carrier {
     }
 
     private void deliver(EffectState.Batch batch, Route route, Reply<Receipt> reply) {
-        Delivery delivery = new Delivery(
+        MessageBatch delivery = new MessageBatch(
                 batch.origin().identity(),
                 batch.origin().group(),
                 batch.mark(),

@@ -15,18 +15,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives the pending events and messages of each outbox to their carrier, one batch at a time, and repeats what has failed. Confined
+ * Gives the pending events and messages of each outbox to their sender, one batch at a time, and repeats what has failed. Confined
  * to the leader's worker, but for {@link #problemOf}.
  */
-public final class Lanes {
+public final class OutboxDispatcher {
     /** About 2,000 small effects. */
     private static final long BATCH_BYTES = 256 << 10;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** A lane stays valid when the leader changes: what a receiver has confirmed remains true. */
-    private static final class Lane {
+    /** The progress of one outbox. It stays valid when the leader changes: what a receiver has confirmed remains true. */
+    private static final class Progress {
         /** The newest effect that the receiver has confirmed. */
         EffectId confirmed = EffectId.NONE;
 
@@ -37,24 +37,24 @@ public final class Lanes {
     }
 
     private final EffectState state;
-    private final Carrier publishers;
-    private final Carrier couriers;
+    private final BatchSender publishers;
+    private final BatchSender messages;
     private final Acknowledgements acknowledgements;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
     private final MemberLog log;
-    private final Map<Address, Lane> lanes = new HashMap<>();
+    private final Map<Address, Progress> outboxes = new HashMap<>();
     private final Map<Address, String> problems = new ConcurrentHashMap<>();
 
-    public Lanes(
+    public OutboxDispatcher(
             EffectState state,
             Publishers publishers,
-            Couriers couriers,
+            MessageSender messages,
             Proposals proposals,
-            LeaderWorker worker,
+            EffectThread worker,
             MemberLog log) {
         this.state = state;
         this.publishers = publishers;
-        this.couriers = couriers;
+        this.messages = messages;
         this.worker = worker;
         this.log = log;
         acknowledgements = new Acknowledgements(proposals, worker);
@@ -70,45 +70,45 @@ public final class Lanes {
         Set<Address> pending = new HashSet<>();
         for (Address address : state.pendingAddresses()) {
             pending.add(address);
-            Lane lane = lanes.computeIfAbsent(address, absent -> new Lane());
-            EffectState.Batch batch = lane.busy ? null : state.batchAfter(address, lane.confirmed, BATCH_BYTES);
+            Progress progress = outboxes.computeIfAbsent(address, absent -> new Progress());
+            EffectState.Batch batch = progress.busy ? null : state.batchAfter(address, progress.confirmed, BATCH_BYTES);
             if (batch != null) {
-                lane.busy = true;
-                Carrier carrier = address.kind() == Address.Kind.TOPIC ? publishers : couriers;
-                carrier.carry(
+                progress.busy = true;
+                BatchSender sender = address.kind() == Address.Kind.TOPIC ? publishers : messages;
+                sender.send(
                         batch,
                         worker.reply(
-                                receipt -> onReceipt(address, lane, receipt, again),
-                                failure -> onFailure(address, lane, failure, again)));
+                                receipt -> onReceipt(address, progress, receipt, again),
+                                failure -> onFailure(address, progress, failure, again)));
             }
         }
-        lanes.entrySet().removeIf(lane -> !lane.getValue().busy && !pending.contains(lane.getKey()));
+        outboxes.entrySet().removeIf(entry -> !entry.getValue().busy && !pending.contains(entry.getKey()));
         problems.keySet().retainAll(pending);
         acknowledgements.advance(again);
     }
 
-    private void onReceipt(Address address, Lane lane, Receipt receipt, Runnable again) {
-        if (receipt.last().isAfter(lane.confirmed)) {
-            lane.confirmed = receipt.last();
+    private void onReceipt(Address address, Progress progress, Receipt receipt, Runnable again) {
+        if (receipt.last().isAfter(progress.confirmed)) {
+            progress.confirmed = receipt.last();
             acknowledgements.add(address, receipt);
         }
         problems.remove(address);
-        lane.pauseNanos = 0;
-        lane.busy = false;
+        progress.pauseNanos = 0;
+        progress.busy = false;
         again.run();
     }
 
-    private void onFailure(Address address, Lane lane, Failure failure, Runnable again) {
+    private void onFailure(Address address, Progress progress, Failure failure, Runnable again) {
         String problem = Message.shortened(failure.text()).replaceAll("\\p{Cc}", " ");
         problems.put(address, problem);
-        long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * lane.pauseNanos, MAX_PAUSE_NANOS));
-        if (pauseNanos == MAX_PAUSE_NANOS && lane.pauseNanos < MAX_PAUSE_NANOS) {
+        long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
+        if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {
             log.delay(EffectReport.nameOf(address) + " wait: " + problem);
         }
-        lane.pauseNanos = pauseNanos;
+        progress.pauseNanos = pauseNanos;
         worker.schedule(
                 () -> {
-                    lane.busy = false;
+                    progress.busy = false;
                     again.run();
                 },
                 pauseNanos);

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Logs the entry with which a group's effects begin, and holds requests back until it is applied. Thread-safe. */
-final class Beginning {
+final class BeginProposer {
     /** Makes sure that all members can apply the entry. */
     interface VersionCheck {
         void pass(long deadlineNanos, Reply<?> reply, Runnable next);
@@ -38,7 +38,7 @@ final class Beginning {
     private volatile boolean running;
 
     /** @param active whether the commands are to have effects, or the group only needs an identity */
-    Beginning(
+    BeginProposer(
             EffectState state,
             Proposals proposals,
             RequestTimer timer,

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param fill how full the sender is; see {@link MessageIntake}
  * @param messages at least one; only their ids and payloads travel
  */
-public record Delivery(
+public record MessageBatch(
         long sender, String senderName, long mark, @Nullable EffectId predecessor, double fill, List<Item> messages) {
     private static final int MIN_MESSAGE_BYTES = 24;
 
@@ -31,7 +31,7 @@ public record Delivery(
         messages.forEach(message -> Item.writeId(message.id(), out).bytes(message.payload()));
     }
 
-    public static Delivery read(ByteReader in) throws MalformedException {
+    public static MessageBatch read(ByteReader in) throws MalformedException {
         long sender = in.int64("sender");
         String name = in.text("senderName");
         ByteReader.require(GroupNames.isGroup(name), "senderName", "must be the name of a group");
@@ -43,6 +43,6 @@ public record Delivery(
             messages.add(new Item(Item.readId(in), 0, "", in.bytes("message")));
         }
         ByteReader.require(!messages.isEmpty(), "messages", "there must be at least one");
-        return new Delivery(sender, name, mark, predecessor, fill, messages);
+        return new MessageBatch(sender, name, mark, predecessor, fill, messages);
     }
 }

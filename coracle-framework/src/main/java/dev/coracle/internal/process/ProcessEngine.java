@@ -84,7 +84,7 @@ import org.jspecify.annotations.Nullable;
  * their identities and versions. All of that follows the membership of the <em>root group</em>, whose workers the host uses, and
  * with which it stops. Components get their collaborators here and never see the engine.
  */
-public final class HostEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+public final class ProcessEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Settings<C, R, S> settings;
     private final World world;
     private final Hosting hosting;
@@ -108,12 +108,12 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
     private final GroupEngine<C, R, S> root;
 
     /** Starts a host and its root group; see {@link MemberStart#start} for when this returns. */
-    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> HostEngine<C, R, S> start(
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
             Settings<C, R, S> settings, World world) throws StartException, StorageException {
         return start(settings, world, Hosting.SINGLE);
     }
 
-    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> HostEngine<C, R, S> start(
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
             Settings<C, R, S> settings, World world, Hosting hosting) throws StartException, StorageException {
         DataDirectory directory = open(settings, world.disk());
         MemberResources resources = newResources(settings, world, directory, hosting);
@@ -137,8 +137,8 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
             shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
-            HostEngine<C, R, S> host =
-                    new HostEngine<>(settings, world, resources, directory, shape, certificate, hosting);
+            ProcessEngine<C, R, S> host =
+                    new ProcessEngine<>(settings, world, resources, directory, shape, certificate, hosting);
             hosting.assemble(host.root, resources, directory, host.network);
             host.run(backoff, startNonce, deadlineNanos);
             started = true;
@@ -181,7 +181,7 @@ public final class HostEngine<C, R extends @Nullable Object, S extends StateMach
         }
     }
 
-    private HostEngine(
+    private ProcessEngine(
             Settings<C, R, S> settings,
             World world,
             MemberResources resources,

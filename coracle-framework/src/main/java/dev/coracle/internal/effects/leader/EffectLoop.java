@@ -3,13 +3,13 @@ package dev.coracle.internal.effects.leader;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Works on a group's effects while this member leads, whenever something has changed. Thread-safe. */
-public final class LeaderWork {
-    private final Activation activation;
+public final class EffectLoop {
+    private final BeginPolicy beginPolicy;
     private final AddressBook addresses;
-    private final Lanes lanes;
-    private final Alarms alarms;
+    private final OutboxDispatcher dispatcher;
+    private final TimerFiring timers;
     private final Proposals proposals;
-    private final LeaderWorker worker;
+    private final EffectThread worker;
     private final AtomicBoolean turnIsDue = new AtomicBoolean();
     private final Runnable again = this::wake;
 
@@ -23,17 +23,17 @@ public final class LeaderWork {
     private boolean catchingUp;
     private boolean activating;
 
-    public LeaderWork(
-            Activation activation,
+    public EffectLoop(
+            BeginPolicy beginPolicy,
             AddressBook addresses,
-            Lanes lanes,
-            Alarms alarms,
+            OutboxDispatcher dispatcher,
+            TimerFiring timers,
             Proposals proposals,
-            LeaderWorker worker) {
-        this.activation = activation;
+            EffectThread worker) {
+        this.beginPolicy = beginPolicy;
         this.addresses = addresses;
-        this.lanes = lanes;
-        this.alarms = alarms;
+        this.dispatcher = dispatcher;
+        this.timers = timers;
         this.proposals = proposals;
         this.worker = worker;
     }
@@ -44,7 +44,7 @@ public final class LeaderWork {
     }
 
     public void wake() {
-        if (leadingTerm != 0 && !turnIsDue.get() && activation.isRelevant() && turnIsDue.compareAndSet(false, true)) {
+        if (leadingTerm != 0 && !turnIsDue.get() && beginPolicy.isRelevant() && turnIsDue.compareAndSet(false, true)) {
             worker.schedule(this::turn, 0);
         }
     }
@@ -59,16 +59,16 @@ public final class LeaderWork {
             catchUp(term);
             return;
         }
-        if (!activating && !activation.isComplete()) {
+        if (!activating && !beginPolicy.isComplete()) {
             activating = true;
-            activation.advance(worker.reply(
+            beginPolicy.advance(worker.reply(
                     done -> endActivation(proposals.timing().tickNanos()),
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
-        if (activation.hasIdentity()) {
+        if (beginPolicy.hasIdentity()) {
             addresses.sweep(again);
-            lanes.advance(again);
-            alarms.advance(again);
+            dispatcher.advance(again);
+            timers.advance(again);
         }
     }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Failures and calls that reach a member in the middle of its start. */
-class HostEngineTest {
+class ProcessEngineTest {
     @TempDir
     Path directory;
 

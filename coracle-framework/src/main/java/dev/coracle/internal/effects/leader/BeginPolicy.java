@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Decides when a group's effects begin, and which requests wait for that. Thread-safe. */
-public final class Activation {
+public final class BeginPolicy {
     private final EffectState state;
     private final BooleanSupplier hasHistory;
     private final GroupVersions versions;
@@ -26,15 +26,15 @@ public final class Activation {
     private final int since;
 
     /** For a group that only takes messages, and for a copy under a new name. */
-    private final Beginning identity;
+    private final BeginProposer identity;
 
     /** Null unless the machine is an {@code ActiveStateMachine}. */
-    private final @Nullable Beginning effects;
+    private final @Nullable BeginProposer effects;
 
     /** Whether a command has waited in vain for the members' versions. Later ones do not wait. */
     private volatile boolean refused;
 
-    public Activation(
+    public BeginPolicy(
             EffectRules<?, ?> rules,
             Settings<?, ?, ?> settings,
             GroupIdentity member,
@@ -50,13 +50,13 @@ public final class Activation {
         since = settings.effectsSince;
         Version needed = new Version(Version.EFFECTS.level(), false, since);
         // A new application must not wait for a member that is down. None of its members can lack the level.
-        Beginning.VersionCheck check = since == 0
+        BeginProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
         effects = settings.hasEffects()
-                ? new Beginning(state, proposals, timer, check, member, settings.group, true)
+                ? new BeginProposer(state, proposals, timer, check, member, settings.group, true)
                 : null;
-        identity = new Beginning(
+        identity = new BeginProposer(
                 state,
                 proposals,
                 timer,
