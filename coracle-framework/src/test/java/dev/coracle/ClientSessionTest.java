@@ -70,13 +70,13 @@ class ClientSessionTest {
         Raft<String, Long, Journal> follower = follower(rafts);
         ClientSession<String, Long> session = follower.openSession().join();
         AtomicInteger losses = new AtomicInteger(3);
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION && losses.getAndDecrement() > 0;
+        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number() && losses.getAndDecrement() > 0;
         assertThat(session.propose("one").join()).isEqualTo(2);
         assertThat(losses.get()).isNegative();
         assertThat(session.propose("two").join()).isEqualTo(3);
         assertThat(lines(follower)).containsExactly("zero", "one", "two");
         // Without a session nobody may try again.
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE;
+        network.losesAnswer = kind -> kind == CallKind.PROPOSE.number();
         assertThat(failure(() -> follower.propose("three").join()).certainty())
                 .isEqualTo(RaftException.Certainty.UNKNOWN);
     }
@@ -87,7 +87,7 @@ class ClientSessionTest {
         rafts.get(0).propose("zero").join();
         Raft<String, Long, Journal> follower = follower(rafts);
         AtomicInteger losses = new AtomicInteger(2);
-        network.losesAnswer = kind -> kind == CallKind.OPEN_SESSION && losses.getAndDecrement() > 0;
+        network.losesAnswer = kind -> kind == CallKind.OPEN_SESSION.number() && losses.getAndDecrement() > 0;
         assertThat(follower.openSession().join().propose("one").join()).isEqualTo(2);
     }
 
@@ -99,7 +99,7 @@ class ClientSessionTest {
         SplittableRandom random = new SplittableRandom(seed);
         network.losesAnswer = kind -> {
             synchronized (random) {
-                return kind == CallKind.PROPOSE_IN_SESSION && random.nextInt(4) == 0;
+                return kind == CallKind.PROPOSE_IN_SESSION.number() && random.nextInt(4) == 0;
             }
         };
         List<ClientSession<String, Long>> sessions = new ArrayList<>();
@@ -214,7 +214,7 @@ class ClientSessionTest {
         rafts.get(0).propose("zero").join();
         Raft<String, Long, Journal> follower = follower(rafts);
         ClientSession<String, Long> session = follower.openSession().join();
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION;
+        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number();
         long number = session.nextSequence();
         RaftException unknown =
                 failure(() -> session.propose("one", Duration.ofMillis(500)).join());
@@ -232,7 +232,7 @@ class ClientSessionTest {
         Raft<String, Long, Journal> follower = follower(rafts);
         Raft<String, Long, Journal> leader = Cluster.leaderOf(rafts);
         ClientSession<String, Long> session = follower.openSession().join();
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION;
+        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number();
         CompletableFuture<Long> proposal = session.propose("one", Duration.ofSeconds(3));
         Cluster.until("it is applied", () -> lines(leader).contains("one"));
         // Without a word, or its successor would find a majority for as long as it takes to close.

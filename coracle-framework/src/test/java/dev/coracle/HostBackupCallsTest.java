@@ -49,12 +49,14 @@ class HostBackupCallsTest {
         @Override
         public CompletableFuture<byte[]> call(
                 long clusterId, String address, int kind, byte[] request, Duration timeout) {
-            if (kind != CallKind.CATALOGUE && kind != CallKind.GROUP_BACKUP) {
+            if (kind != CallKind.CATALOGUE.number() && kind != CallKind.GROUP_BACKUP.number()) {
                 return network.call(clusterId, address, kind, request, timeout);
             }
             // That host did not read what follows the time in a request for the catalogue.
             String key = kind + ":"
-                    + (kind == CallKind.CATALOGUE ? "" : HEX.formatHex(request, 0, request.length - Long.BYTES));
+                    + (kind == CallKind.CATALOGUE.number()
+                            ? ""
+                            : HEX.formatHex(request, 0, request.length - Long.BYTES));
             assertThat(REPLIES).containsKey(key);
             return CompletableFuture.completedFuture(HEX.parseHex(REPLIES.get(key)));
         }

@@ -126,7 +126,7 @@ class HostClientTest {
         Set<String> cut = ConcurrentHashMap.newKeySet();
         List<byte[]> queries = new CopyOnWriteArrayList<>();
         HostClient client = openWith((address, kind, request) -> {
-            if (kind == CallKind.QUERY) {
+            if (kind == CallKind.QUERY.number()) {
                 queries.add(request);
             }
             return cut.contains(address) ? new CallException(CallException.Kind.UNREACHABLE, false, "cut off") : null;
@@ -150,8 +150,8 @@ class HostClientTest {
     void anOlderSingleMemberThatDoesNotKnowTheCallsOfHostsIsExplained() throws Exception {
         // A release without kinds of clusters lets any client in, as this host does, and refuses only the calls.
         hosts.start(1, hosts.alone(1));
-        Set<Integer> unknown = Set.of(CallKind.HOST_STATUS, CallKind.BALANCE_LEADERS, CallKind.CATALOGUE);
-        HostClient client = openWith((address, kind, request) -> unknown.contains(kind)
+        Set<CallKind> unknown = Set.of(CallKind.HOST_STATUS, CallKind.BALANCE_LEADERS, CallKind.CATALOGUE);
+        HostClient client = openWith((address, kind, request) -> unknown.contains(CallKind.of(kind))
                 ? new CallException(CallException.Kind.REFUSED, false, "request of kind " + kind + ": not known here")
                 : null);
 
@@ -288,7 +288,7 @@ class HostClientTest {
         Caller caller = open(World.real().networks().caller(null));
         byte[] request = GroupLocations.request(List.of("new"));
 
-        assertThat(GroupLocations.decode(caller.call(later.raftAddress(), CallKind.LOCATE, request, PATIENCE)
+        assertThat(GroupLocations.decode(caller.call(later.raftAddress(), CallKind.LOCATE.number(), request, PATIENCE)
                         .join()))
                 .isEqualTo(new GroupLocations(List.of(), false));
     }
@@ -340,9 +340,9 @@ class HostClientTest {
         }
         Caller caller = open(World.real().networks().caller(credentials));
         long group = host.status("orders").orElseThrow().clusterId();
-        for (int kind :
+        for (CallKind kind :
                 List.of(CallKind.STATUS, CallKind.SNAPSHOT, CallKind.TRANSFER, CallKind.JOIN, CallKind.ANNOUNCE)) {
-            assertThatThrownBy(caller.call(group, host.raftAddress(), kind, new byte[0], PATIENCE)::join)
+            assertThatThrownBy(caller.call(group, host.raftAddress(), kind.number(), new byte[0], PATIENCE)::join)
                     .hasMessageContaining("the certificate");
         }
 

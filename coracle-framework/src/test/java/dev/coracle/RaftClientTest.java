@@ -68,7 +68,8 @@ class RaftClientTest {
         Member impostor = Member.voter(cluster.leader().id(), cluster.follower().raftAddress());
         byte[] request = Calls.awaitAppliedRequest(impostor.id(), 0, Cluster.PATIENCE.toNanos());
         try (Caller caller = World.real().networks().caller(null)) {
-            assertThatThrownBy(caller.call(impostor.address(), CallKind.AWAIT_APPLIED, request, Cluster.PATIENCE)::join)
+            assertThatThrownBy(caller.call(
+                            impostor.address(), CallKind.AWAIT_APPLIED.number(), request, Cluster.PATIENCE)::join)
                     .hasMessageContaining("listens there");
         }
     }

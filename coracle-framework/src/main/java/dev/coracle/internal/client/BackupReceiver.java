@@ -93,7 +93,7 @@ public final class BackupReceiver {
     private static InputStream dataOf(OperatorCalls calls, Session session) {
         MembersReply member = session.member;
         byte[] request = request(session.group, session.number, PIECE_TIMEOUT);
-        int kind = session.group == null ? CallKind.BACKUP : CallKind.GROUP_BACKUP;
+        CallKind kind = session.group == null ? CallKind.BACKUP : CallKind.GROUP_BACKUP;
         return new FetchedData(
                 session.head.dataBytes(),
                 () -> await(calls.run(

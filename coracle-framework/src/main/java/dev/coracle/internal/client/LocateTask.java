@@ -11,7 +11,7 @@ import dev.coracle.raft.Check;
 /** Succeeds as soon as a {@link GroupLocator} has located its group. It never leaves the client. */
 record LocateTask() implements VoidTask {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.LOCATE;
     }
 

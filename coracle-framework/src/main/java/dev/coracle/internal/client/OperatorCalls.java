@@ -359,12 +359,12 @@ public final class OperatorCalls {
                 .result();
     }
 
-    CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration limit) {
+    CompletableFuture<byte[]> call(long clusterId, String address, CallKind kind, byte[] request, Duration limit) {
         return Calls.send(caller, clusterId, address, kind, request, limit);
     }
 
     /** A call that only hosts know. A release without kinds of clusters has let the client in, and cannot read it. */
-    CompletableFuture<byte[]> callHost(long clusterId, String address, int kind, byte[] request) {
+    CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
         return call(clusterId, address, kind, request, timeout)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(
                         Calls.isUnknownKind(kind, Calls.text(error))
@@ -376,7 +376,7 @@ public final class OperatorCalls {
     }
 
     /** A call that may take as long as a snapshot, but fails early if the member stops answering pings. */
-    CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, int kind, byte[] request) {
+    CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, CallKind kind, byte[] request) {
         CompletableFuture<byte[]> call = call(clusterId, address, kind, request, SNAPSHOT_TIMEOUT);
         CompletableFuture<byte[]> result = call.copy();
         var unused = result.whenComplete((reply, error) -> call.cancel(false));

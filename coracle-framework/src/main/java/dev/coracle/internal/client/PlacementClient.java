@@ -50,11 +50,11 @@ public record PlacementClient(OperatorCalls calls) {
     }
 
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
-    private CompletableFuture<@Nullable Void> withoutResult(int kind, ByteWriter request) {
+    private CompletableFuture<@Nullable Void> withoutResult(CallKind kind, ByteWriter request) {
         return call(kind, request, reply -> null);
     }
 
-    private <T> CompletableFuture<T> call(int kind, ByteWriter request, Calls.Decoder<T> decoder) {
+    private <T> CompletableFuture<T> call(CallKind kind, ByteWriter request, Calls.Decoder<T> decoder) {
         return calls.run(
                 calls.timeout(),
                 () -> calls.find()
@@ -72,7 +72,7 @@ public record PlacementClient(OperatorCalls calls) {
     }
 
     /** Fails with an {@link IOException}, which says so if the host does not know the call. */
-    static <T> CompletableFuture<T> explained(int kind, String address, CompletableFuture<T> call) {
+    static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
                 Calls.isUnknownKind(kind, Calls.text(error))
                         ? new IOException(address + " runs an older Coracle, which has all groups on all hosts")

@@ -10,7 +10,7 @@ import dev.coracle.node.Reply;
 /** Succeeds when the group has a leader that has committed in its term. It logs nothing. */
 public record AwaitLeaderTask() implements VoidTask {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.AWAIT_LEADER;
     }
 

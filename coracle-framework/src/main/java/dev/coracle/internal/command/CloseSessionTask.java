@@ -15,7 +15,7 @@ import dev.coracle.node.Reply;
 /** Closes a client's session. */
 public record CloseSessionTask(SessionId session) implements VoidTask {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.CLOSE_SESSION;
     }
 

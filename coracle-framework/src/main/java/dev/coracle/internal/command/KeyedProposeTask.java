@@ -16,7 +16,7 @@ public final class KeyedProposeTask<R extends @Nullable Object> extends CommandT
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.PROPOSE_WITH_KEY;
     }
 

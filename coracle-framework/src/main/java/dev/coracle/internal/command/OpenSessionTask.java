@@ -24,7 +24,7 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
                     + " at the first session: upgrade or remove them, then restart the leader without that option";
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.OPEN_SESSION;
     }
 

@@ -21,7 +21,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.PROPOSE;
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Version needed, Codec<R> results)
         implements LeaderTask<Applied<R>> {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.PROPOSE_WITH_INDEX;
     }
 

@@ -40,7 +40,7 @@ public record QueryTask<R extends @Nullable Object>(
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.QUERY;
     }
 

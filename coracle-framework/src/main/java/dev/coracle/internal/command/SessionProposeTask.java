@@ -16,7 +16,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.PROPOSE_IN_SESSION;
     }
 

@@ -11,47 +11,32 @@ import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
-import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Sends the catalogue and the backups of a host's groups to clients, and passes all other calls on.
- *
- * @param next the root group's handler
- */
+/** Sends the catalogue and the backups of a host's groups to clients. */
 record GroupBackups(
-        CallHandler next,
-        NodeSlot root,
-        Catalogue catalogue,
-        ReplicaSet replicas,
-        BackupSender sender,
-        CutSender cuts,
-        Clock clock)
-        implements CallHandler {
+        NodeSlot root, Catalogue catalogue, ReplicaSet replicas, BackupSender sender, CutSender cuts, Clock clock) {
     private static final long MAX_READ_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    @Override
-    public void handle(long from, int kind, byte[] request, Responder responder) {
-        try {
-            switch (kind) {
-                case CallKind.BACKUP ->
-                    responder.refuse("this is a RaftHost with many groups: take its backup with a HostClient");
-                case CallKind.CATALOGUE -> sendCatalogue(new ByteReader(request), responder);
-                case CallKind.GROUP_CUT ->
-                    cuts.handle(
-                            CutRequest.decode(request),
-                            Replies.of(responder::answer, failure -> responder.refuse(failure.text())));
-                case CallKind.GROUP_BACKUP -> sendGroup(new ByteReader(request), responder);
-                default -> next.handle(from, kind, request, responder);
-            }
-        } catch (MalformedException e) {
-            GroupCalls.refuse(kind, e, responder);
-        }
+    void addTo(CallTable table) {
+        table.on(
+                CallKind.BACKUP,
+                (in, responder) ->
+                        responder.refuse("this is a RaftHost with many groups: take its backup with a HostClient"));
+        table.on(CallKind.CATALOGUE, this::sendCatalogue);
+        table.on(CallKind.GROUP_CUT, this::cut);
+        table.on(CallKind.GROUP_BACKUP, this::sendGroup);
+    }
+
+    private void cut(ByteReader in, Responder responder) throws MalformedException {
+        cuts.handle(
+                CutRequest.decode(in.rest()),
+                Replies.of(responder::answer, failure -> responder.refuse(failure.text())));
     }
 
     /** Reads linearizably, or a backup could miss a group that has acknowledged writes. */
@@ -79,15 +64,5 @@ record GroupBackups(
         ReplicaSlot slot = replicas.slot(in.text("group"));
         GroupEngine<?, ?, ?> replica = slot == null ? null : slot.serving();
         sender.handle(replica == null ? null : replica.backups(), in, responder);
-    }
-
-    @Override
-    public boolean isEssential(int kind) {
-        return next.isEssential(kind);
-    }
-
-    @Override
-    public long reservedRequestBytes() {
-        return next.reservedRequestBytes();
     }
 }

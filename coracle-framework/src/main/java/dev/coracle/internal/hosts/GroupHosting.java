@@ -24,6 +24,7 @@ import dev.coracle.internal.hosts.root.Placement;
 import dev.coracle.internal.hosts.root.RootRules;
 import dev.coracle.internal.local.Endpoint;
 import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
@@ -211,26 +212,21 @@ final class GroupHosting implements Hosting {
     @Override
     public CallHandler calls(CallHandler root) {
         Parts host = parts();
-        CallHandler others = new HostCalls(
-                root,
-                catalogue::state,
-                host.root().node(),
-                host.root().view(),
-                host.replicas(),
-                host.reports(),
-                host.placement(),
-                world.clock());
-        return new GroupBackups(
-                new PlacementCalls(
-                        new AdminCalls(others, host.root().node().id(), host.admin(), world.clock()),
-                        host.placement().mover(),
-                        host.profile()),
-                host.root().node(),
-                catalogue,
-                host.replicas(),
-                host.backups(),
-                host.cuts(),
-                world.clock());
+        NodeSlot node = host.root().node();
+        CallTable table = new CallTable(root);
+        new HostCalls(
+                        catalogue::state,
+                        node,
+                        host.root().view(),
+                        host.replicas(),
+                        host.reports(),
+                        host.placement(),
+                        world.clock())
+                .addTo(table);
+        new AdminCalls(node.id(), host.admin(), world.clock()).addTo(table);
+        new PlacementCalls(host.placement().mover(), host.profile()).addTo(table);
+        new GroupBackups(node, catalogue, host.replicas(), host.backups(), host.cuts(), world.clock()).addTo(table);
+        return table;
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -26,15 +25,14 @@ import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
-import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Answers the calls of a {@code HostClient} to a host's root group, and passes the other calls on. Thread-safe. */
-final class HostCalls implements CallHandler {
+/** Answers the calls that locate groups, report on replicas, restart them and balance their leaders. Thread-safe. */
+final class HostCalls {
     /** How long the groups that exist wait for the proof that other names in the same request do not. */
     private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -43,7 +41,6 @@ final class HostCalls implements CallHandler {
     /** How long a status waits for the node of a replica. */
     private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final CallHandler next;
     private final Supplier<CatalogueState> catalogue;
     private final NodeSlot root;
     private final MemberView hosts;
@@ -52,9 +49,7 @@ final class HostCalls implements CallHandler {
     private final Placement placement;
     private final Clock clock;
 
-    /** @param next the root group's handler */
     HostCalls(
-            CallHandler next,
             Supplier<CatalogueState> catalogue,
             NodeSlot root,
             MemberView hosts,
@@ -62,7 +57,6 @@ final class HostCalls implements CallHandler {
             GroupReports reports,
             Placement placement,
             Clock clock) {
-        this.next = next;
         this.catalogue = catalogue;
         this.root = root;
         this.hosts = hosts;
@@ -72,42 +66,11 @@ final class HostCalls implements CallHandler {
         this.clock = clock;
     }
 
-    @Override
-    public long reservedRequestBytes() {
-        return next.reservedRequestBytes();
-    }
-
-    @Override
-    public boolean isEssential(int kind) {
-        return next.isEssential(kind);
-    }
-
-    @Override
-    public void handle(long from, int kind, byte[] request, Responder responder) {
-        if (from == 0 && reachesStateMachine(kind)) {
-            responder.refuse("this is a RaftHost, and the request names none of its groups. Use a HostClient");
-            return;
-        }
-        try {
-            switch (kind) {
-                case CallKind.LOCATE -> locate(GroupLocations.readRequest(new ByteReader(request)), responder);
-                case CallKind.HOST_STATUS -> status(responder);
-                case CallKind.BALANCE_LEADERS -> balanceLeaders(new ByteReader(request), responder);
-                case CallKind.RESTART_REPLICA -> restart(new ByteReader(request), responder);
-                default -> next.handle(from, kind, request, responder);
-            }
-        } catch (MalformedException e) {
-            responder.refuse(Refusal.UNREADABLE_CALL.words(kind) + e.getMessage());
-        }
-    }
-
-    /** Only hosts may send these to the catalogue, whose commands create and drop replicas. */
-    private static boolean reachesStateMachine(int kind) {
-        return switch (kind) {
-            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.PROPOSE_WITH_KEY, CallKind.QUERY -> true;
-            case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> true;
-            default -> false;
-        };
+    void addTo(CallTable table) {
+        table.on(CallKind.LOCATE, (in, responder) -> locate(GroupLocations.readRequest(in), responder));
+        table.on(CallKind.HOST_STATUS, (in, responder) -> status(responder));
+        table.on(CallKind.BALANCE_LEADERS, this::balanceLeaders);
+        table.on(CallKind.RESTART_REPLICA, this::restart);
     }
 
     private void locate(List<String> names, Responder responder) {
@@ -191,7 +154,7 @@ final class HostCalls implements CallHandler {
         long leftNanos = request.int64("leftNanos");
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
         long deadlineNanos = clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS);
-        Reply<Integer> reply = PlacementCalls.answering(
+        Reply<Integer> reply = CallTable.answering(
                 responder, moved -> new ByteWriter().int32(moved).toByteArray());
         if (request.hasMore() && request.bool("ownOnly")) {
             placement.balanceOwnLeaders(deadlineNanos, reply);

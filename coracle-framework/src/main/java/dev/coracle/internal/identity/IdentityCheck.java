@@ -107,7 +107,7 @@ public final class IdentityCheck {
         List<Member> remaining = remaining();
         pendingCalls = remaining.size();
         for (Member member : remaining) {
-            var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY, request, CALL_TIMEOUT)
+            var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY.number(), request, CALL_TIMEOUT)
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(member, reply, error)));
         }
     }

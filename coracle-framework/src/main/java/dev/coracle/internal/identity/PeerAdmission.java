@@ -9,6 +9,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.MemberTable;
@@ -116,7 +117,7 @@ public final class PeerAdmission implements Admission {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
-        Verdict verdict = roles.apply(connection).mayCall(kind);
+        Verdict verdict = roles.apply(connection).mayCall(CallKind.of(kind));
         return verdict.isAccepted() && from != RawNode.NONE ? checkCertificate(from, "", connection) : verdict;
     }
 

@@ -109,7 +109,7 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
 
     @Override
     public synchronized void handle(long from, int kind, byte[] request, Responder responder) {
-        if (kind != CallKind.PRESENCE) {
+        if (kind != CallKind.PRESENCE.number()) {
             // Not a refusal, which callers would take for the final word of a member.
             responder.unknown("no member yet, " + status);
             return;
@@ -154,7 +154,7 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
 
     @Override
     public Verdict admitCall(long from, int kind, Connection connection) {
-        return settings.certificateRoles ? roles.apply(connection).mayCall(kind) : Verdict.ACCEPTED;
+        return settings.certificateRoles ? roles.apply(connection).mayCall(CallKind.of(kind)) : Verdict.ACCEPTED;
     }
 
     // No stream is admitted and none is opened, so there is nothing to do with messages.

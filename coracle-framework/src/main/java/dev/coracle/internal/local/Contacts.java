@@ -155,7 +155,7 @@ public final class Contacts implements GroupContacts {
         long clusterId = directory.member().clusterId();
         CompletableFuture<byte[]> reply;
         try {
-            reply = network.call(address, CallKind.IDENTIFY, new byte[0], TIMEOUT);
+            reply = network.call(address, CallKind.IDENTIFY.number(), new byte[0], TIMEOUT);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(0L);
         }

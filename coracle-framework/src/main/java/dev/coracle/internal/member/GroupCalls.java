@@ -26,6 +26,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */
 public final class GroupCalls {
@@ -60,16 +61,6 @@ public final class GroupCalls {
         this.timing = timing;
     }
 
-    /** Whether a kind of call is needed to join or to operate a cluster, unlike the requests of applications. */
-    public static boolean isEssential(int kind) {
-        return switch (kind) {
-            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY, CallKind.AWAIT_APPLIED -> false;
-            case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> false;
-            case CallKind.REQUIRE_VERSION, CallKind.PROPOSE_WITH_KEY, CallKind.DELIVER -> false;
-            default -> true;
-        };
-    }
-
     /** Refuses a call whose request is invalid. */
     public static void refuse(int kind, Exception invalid, Responder responder) {
         responder.refuse(Refusal.UNREADABLE_CALL.words(kind) + invalid.getMessage());
@@ -88,27 +79,21 @@ public final class GroupCalls {
 
     private void dispatch(long from, int kind, byte[] request, Responder responder) throws MalformedException {
         ByteReader in = new ByteReader(request);
-        switch (kind) {
-            case CallKind.AWAIT_APPLIED, CallKind.SNAPSHOT, CallKind.TRY_PIN -> {
-                long index = kind == CallKind.AWAIT_APPLIED ? in.int64("index") : 0;
-                long deadlineNanos = readDeadline(in);
-                if (Receiver.accepts(in, node.id(), responder)) {
-                    switch (kind) {
-                        case CallKind.SNAPSHOT -> snapshot(deadlineNanos, responder);
-                        case CallKind.TRY_PIN -> tryPin(deadlineNanos, responder);
-                        default -> awaitApplied(index, deadlineNanos, responder);
-                    }
-                }
+        switch (CallKind.of(kind)) {
+            case AWAIT_APPLIED -> {
+                long index = in.int64("index");
+                withDeadline(in, responder, deadlineNanos -> awaitApplied(index, deadlineNanos, responder));
             }
-            case CallKind.MEMBERS -> members(responder);
-            case CallKind.TIME ->
-                responder.answer(ByteWriter.bytesOf(timing.clock().timeMillis()));
-            case CallKind.STATUS -> {
+            case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
+            case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
+            case MEMBERS -> members(responder);
+            case TIME -> responder.answer(ByteWriter.bytesOf(timing.clock().timeMillis()));
+            case STATUS -> {
                 if (Receiver.accepts(in, node.id(), responder)) {
                     status(responder);
                 }
             }
-            case CallKind.DIGEST -> responder.answer(digest.handle(request));
+            case DIGEST -> responder.answer(digest.handle(request));
             default -> tasks.handle(from, kind, in, responder);
         }
     }
@@ -164,10 +149,14 @@ public final class GroupCalls {
         }));
     }
 
-    private long readDeadline(ByteReader in) throws MalformedException {
+    /** Reads the rest of a request, and passes its deadline on if the call is meant for this member. */
+    private void withDeadline(ByteReader in, Responder responder, LongConsumer next) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-        return timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS);
+        long deadlineNanos = timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS);
+        if (Receiver.accepts(in, node.id(), responder)) {
+            next.accept(deadlineNanos);
+        }
     }
 
     private static <T> Reply<T> orRefusal(Responder responder, Consumer<T> next) {

@@ -118,25 +118,25 @@ final class TaskHandler<C, R extends @Nullable Object> {
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
         TaskCodec.Head head = TaskCodec.Head.read(in);
-        switch (kind) {
-            case CallKind.PROPOSE -> {
+        switch (CallKind.of(kind)) {
+            case PROPOSE -> {
                 byte[] data = in.rest();
                 Version needed = check(data);
                 perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
             }
-            case CallKind.PROPOSE_WITH_INDEX -> {
+            case PROPOSE_WITH_INDEX -> {
                 byte[] data = in.rest();
                 Version needed = check(data);
                 perform(head, new ProposeWithIndexTask<>(data, needed, settings.results), needed, responder);
             }
-            case CallKind.PROPOSE_IN_SESSION -> {
+            case PROPOSE_IN_SESSION -> {
                 byte[] data = in.rest();
                 Version needed = checkInTime(commandInSession(data), responder);
                 if (needed != null) {
                     perform(head, new SessionProposeTask<>(data, needed, settings.results), needed, responder);
                 }
             }
-            case CallKind.PROPOSE_WITH_KEY -> {
+            case PROPOSE_WITH_KEY -> {
                 byte[] data = in.rest();
                 Version ofCommand = checkInTime(commandWithKey(data), responder);
                 if (ofCommand != null) {
@@ -187,23 +187,23 @@ final class TaskHandler<C, R extends @Nullable Object> {
     }
 
     private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
-        return switch (kind) {
-            case CallKind.JOIN_TICKET -> ReserveIdTask.read(in);
-            case CallKind.JOIN -> JoinTask.read(in);
-            case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
-            case CallKind.ANNOUNCE -> AnnounceTask.read(in);
-            case CallKind.REMOVE -> RemoveTask.read(in);
-            case CallKind.REMOVE_LOST -> RemoveLostTask.read(in);
-            case CallKind.LEAVE_JOINT -> new LeaveJointTask();
-            case CallKind.AWAIT_LEADER -> new AwaitLeaderTask();
-            case CallKind.TRANSFER -> TransferTask.read(in);
-            case CallKind.CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
-            case CallKind.CHANGE_ROLES -> RoleChangeTask.read(in);
-            case CallKind.OPEN_SESSION -> OpenSessionTask.read(in);
-            case CallKind.REQUIRE_VERSION -> gate.readTask(in);
-            case CallKind.CLOSE_SESSION -> CloseSessionTask.read(in);
-            case CallKind.DELIVER -> new DeliverTask(MessageBatch.read(in), messages);
-            case CallKind.EFFECTS -> ControlTask.read(in, effects);
+        return switch (CallKind.of(kind)) {
+            case JOIN_TICKET -> ReserveIdTask.read(in);
+            case JOIN -> JoinTask.read(in);
+            case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
+            case ANNOUNCE -> AnnounceTask.read(in);
+            case REMOVE -> RemoveTask.read(in);
+            case REMOVE_LOST -> RemoveLostTask.read(in);
+            case LEAVE_JOINT -> new LeaveJointTask();
+            case AWAIT_LEADER -> new AwaitLeaderTask();
+            case TRANSFER -> TransferTask.read(in);
+            case CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
+            case CHANGE_ROLES -> RoleChangeTask.read(in);
+            case OPEN_SESSION -> OpenSessionTask.read(in);
+            case REQUIRE_VERSION -> gate.readTask(in);
+            case CLOSE_SESSION -> CloseSessionTask.read(in);
+            case DELIVER -> new DeliverTask(MessageBatch.read(in), messages);
+            case EFFECTS -> ControlTask.read(in, effects);
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
     }

@@ -23,7 +23,7 @@ public record AnnounceTask(long id, String address, long incarnation) implements
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.ANNOUNCE;
     }
 

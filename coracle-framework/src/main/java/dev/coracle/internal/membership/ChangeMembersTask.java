@@ -41,7 +41,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.CHANGE_MEMBERS;
     }
 

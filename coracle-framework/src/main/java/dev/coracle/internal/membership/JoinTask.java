@@ -47,7 +47,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.JOIN;
     }
 
@@ -123,7 +123,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         });
     }
 
-    private CompletableFuture<byte[]> call(int kind, TaskContext local, int attempts) {
+    private CompletableFuture<byte[]> call(CallKind kind, TaskContext local, int attempts) {
         return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT)
                 .exceptionallyCompose(error -> attempts > 1 && Calls.is(CallException.Kind.UNREACHABLE, error)
                         ? call(kind, local, attempts - 1)

@@ -15,7 +15,7 @@ import dev.coracle.raft.ConfChangeV2;
  */
 public record LeaveJointTask() implements VoidTask {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.LEAVE_JOINT;
     }
 

@@ -27,7 +27,7 @@ public record RemoveLostTask(long id) implements VoidTask {
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.REMOVE_LOST;
     }
 

@@ -18,7 +18,7 @@ import java.util.List;
 /** Removes a member. If that is the leader, it transfers leadership and its successor removes it. */
 public record RemoveTask(long id) implements VoidTask {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.REMOVE;
     }
 

@@ -15,7 +15,7 @@ import java.util.SortedMap;
 /** Reserves an id for a joining node, and returns its ticket. */
 public record ReserveIdTask(String clusterName, String address, long incarnation) implements LeaderTask<Ticket> {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.JOIN_TICKET;
     }
 

@@ -55,7 +55,7 @@ public record RoleChangeTask(
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.CHANGE_ROLES;
     }
 

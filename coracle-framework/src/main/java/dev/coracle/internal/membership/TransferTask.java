@@ -13,7 +13,7 @@ import dev.coracle.node.Reply;
 /** Transfers leadership to a voter. */
 public record TransferTask(long target) implements VoidTask {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.TRANSFER;
     }
 

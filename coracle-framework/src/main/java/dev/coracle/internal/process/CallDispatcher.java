@@ -52,31 +52,31 @@ final class CallDispatcher implements CallHandler {
 
     @Override
     public boolean isEssential(int kind) {
-        return GroupCalls.isEssential(kind);
+        return CallKind.of(kind).isEssential();
     }
 
     @Override
     public void handle(long from, int kind, byte[] request, Responder responder) {
         try {
-            switch (kind) {
-                case CallKind.IDENTIFY -> responder.answer(identity().encode());
-                case CallKind.IDENTIFY_JOINER -> {
+            switch (CallKind.of(kind)) {
+                case IDENTIFY -> responder.answer(identity().encode());
+                case IDENTIFY_JOINER -> {
                     if (directory.member().state() == ClusterFile.State.JOINING) {
                         responder.answer(new Joiner(identity(), settings.replaces, directory.awaitsVote()).encode());
                     } else {
                         responder.refuse(Ids.nameOf(directory.member().id()) + " is not joining");
                     }
                 }
-                case CallKind.DIALECT ->
+                case DIALECT ->
                     responder.answer(ClusterFile.dialectText(directory.member().dialect())
                             .getBytes(StandardCharsets.UTF_8));
-                case CallKind.PRESENCE -> admission.tellPresence(responder);
-                case CallKind.VERSION -> floor.handle(new ByteReader(request), responder);
-                case CallKind.CONFIRM_IDENTITY -> {
+                case PRESENCE -> admission.tellPresence(responder);
+                case VERSION -> floor.handle(new ByteReader(request), responder);
+                case CONFIRM_IDENTITY -> {
                     Identity identity = Identity.read(new ByteReader(request));
                     worker.execute(() -> admission.confirm(identity, responder));
                 }
-                case CallKind.BACKUP -> backups.handle(new ByteReader(request), responder);
+                case BACKUP -> backups.handle(new ByteReader(request), responder);
                 default -> group.handle(from, kind, request, responder);
             }
         } catch (MalformedException | IllegalArgumentException e) {

@@ -229,14 +229,15 @@ final class DirectorySetup {
      * @return the replies by address; the reply of a raftify node is empty
      * @throws StartException if only clusters of another kind reply
      */
-    private Map<String, byte[]> callAll(List<String> addresses, int kind, String clusterKind) throws StartException {
+    private Map<String, byte[]> callAll(List<String> addresses, CallKind kind, String clusterKind)
+            throws StartException {
         Map<String, byte[]> replies = new LinkedHashMap<>();
         String otherKind = null;
         try (Caller caller = world.networks().caller(settings.channelCredentials, clusterKind)) {
             Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
             for (String address : addresses) {
                 if (!address.equals(settings.ownAddress())) {
-                    calls.put(address, caller.call(address, kind, new byte[0], DIALECT_TIMEOUT));
+                    calls.put(address, caller.call(address, kind.number(), new byte[0], DIALECT_TIMEOUT));
                 }
             }
             for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
@@ -501,7 +502,7 @@ final class DirectorySetup {
     }
 
     private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
-        return caller.call(address, CallKind.DIALECT, new byte[0], DIALECT_TIMEOUT)
+        return caller.call(address, CallKind.DIALECT.number(), new byte[0], DIALECT_TIMEOUT)
                 .thenApply(reply ->
                         new String(reply, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
                                 ? Dialect.RAFT_RS

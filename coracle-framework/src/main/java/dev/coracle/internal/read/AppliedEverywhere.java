@@ -64,7 +64,8 @@ final class AppliedEverywhere {
             long leftNanos = Math.max(1, deadlineNanos - timing.nanoTime());
             byte[] request = Calls.awaitAppliedRequest(other.id(), index, Attempt.forwardedTimeout(leftNanos));
             try {
-                var unused = caller.call(other.address(), CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
+                var unused = caller.call(
+                                other.address(), CallKind.AWAIT_APPLIED.number(), request, Duration.ofNanos(leftNanos))
                         .whenComplete((response, error) -> {
                             if (error != null) {
                                 fail(other, Calls.failure(error, RawNode.NONE));

@@ -3,6 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface LeaderTask<T extends @Nullable Object> {
     /** The {@code CallKind} under which the task is sent. */
-    int kind();
+    CallKind kind();
 
     /** Whether the task can safely be retried after an unknown outcome. */
     boolean isIdempotent();

@@ -113,7 +113,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
         long timeoutNanos = Math.max(1, timeoutNanos());
         byte[] request = TaskCodec.request(task, true, Attempt.forwardedTimeout(timeoutNanos));
         try {
-            var unused = caller.call(address, task.kind(), request, Duration.ofNanos(timeoutNanos))
+            var unused = caller.call(address, task.kind().number(), request, Duration.ofNanos(timeoutNanos))
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));
         } catch (IllegalArgumentException e) {
             retry(Replies.refused(String.valueOf(e.getMessage())), address);

@@ -35,7 +35,7 @@ public final class TaskCalls {
             return Calls.send(caller, clusterId, address, task.kind(), request, timeout);
         }
         try {
-            return caller.callInBundle(clusterId, address, task.kind(), request, timeout);
+            return caller.callInBundle(clusterId, address, task.kind().number(), request, timeout);
         } catch (IllegalArgumentException e) {
             return Calls.invalidAddress(address, e);
         }

@@ -6,6 +6,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
@@ -66,9 +67,9 @@ public record TaskContext(
     }
 
     /** Calls another node. A malformed address fails the call. */
-    public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+    public CompletableFuture<byte[]> call(String address, CallKind kind, byte[] request, Duration timeout) {
         try {
-            return caller.call(address, kind, request, timeout);
+            return caller.call(address, kind.number(), request, timeout);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -1,165 +1,250 @@
 package dev.coracle.internal.rpc;
 
+import java.util.Arrays;
+
 /** The kinds of calls that a member serves. The numbers are part of the wire format. See also {@link Receiver}. */
-public final class CallKind {
+public enum CallKind {
     /** Returns the receiver's {@link Identity}. */
-    public static final int IDENTIFY = 1;
+    IDENTIFY(1, Role.MEMBER, Purpose.OPERATION),
 
     /** Confirms that an id may be used with an incarnation. The reply is sent once that is durable, and may hold the receiver's id. */
-    public static final int CONFIRM_IDENTITY = 2;
+    CONFIRM_IDENTITY(2, Role.MEMBER, Purpose.OPERATION),
 
     /** Returns a ticket: an id and the other data that a node needs to join. */
-    public static final int JOIN_TICKET = 3;
+    JOIN_TICKET(3, Role.MEMBER, Purpose.OPERATION),
 
     /** Adds a node that has a ticket. */
-    public static final int JOIN = 4;
+    JOIN(4, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Replicates a command. */
-    public static final int PROPOSE = 5;
+    PROPOSE(5, Role.CLIENT, Purpose.COMMAND),
 
     /** Records a member's address and incarnation. */
-    public static final int ANNOUNCE = 6;
+    ANNOUNCE(6, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Removes a member. */
-    public static final int REMOVE = 7;
+    REMOVE(7, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
     /** Leaves a joint configuration. */
-    public static final int LEAVE_JOINT = 8;
+    LEAVE_JOINT(8, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Transfers leadership. */
-    public static final int TRANSFER = 9;
+    TRANSFER(9, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Changes the membership with raftify's semantics. */
-    public static final int CHANGE_MEMBERS = 10;
+    CHANGE_MEMBERS(10, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Opens a client session and returns its id. */
-    public static final int OPEN_SESSION = 11;
+    OPEN_SESSION(11, Role.CLIENT, Purpose.STATE_ACCESS),
 
     /** Replicates a command in a client session. */
-    public static final int PROPOSE_IN_SESSION = 12;
+    PROPOSE_IN_SESSION(12, Role.CLIENT, Purpose.COMMAND),
 
     /** Closes a client session. */
-    public static final int CLOSE_SESSION = 13;
+    CLOSE_SESSION(13, Role.CLIENT, Purpose.CLEANUP),
 
     /** Returns the name of the receiver's dialect. */
-    public static final int DIALECT = 14;
+    DIALECT(14, Role.CLIENT, Purpose.OPERATION),
 
     /**
      * Returns the {@code Joiner} of a node that will request its own promotion to voter. Unknown to versions that must
      * be added as voters immediately.
      */
-    public static final int IDENTIFY_JOINER = 15;
+    IDENTIFY_JOINER(15, Role.MEMBER, Purpose.OPERATION),
 
     /** Changes roles or removes members in one step. Unknown to versions without {@code MemberChanges}. */
-    public static final int CHANGE_ROLES = 16;
+    CHANGE_ROLES(16, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
     /** Starts a backup, or returns the next piece of its snapshot. */
-    public static final int BACKUP = 17;
+    BACKUP(17, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Replicates a command and also returns its log index. */
-    public static final int PROPOSE_WITH_INDEX = 18;
+    PROPOSE_WITH_INDEX(18, Role.CLIENT, Purpose.COMMAND),
 
     /** Waits until the receiver has applied an index. The reply is empty. */
-    public static final int AWAIT_APPLIED = 19;
+    AWAIT_APPLIED(19, Role.CLIENT, Purpose.PRECONDITION),
 
     /** Runs a query on the leader's state machine. */
-    public static final int QUERY = 20;
+    QUERY(20, Role.CLIENT, Purpose.STATE_ACCESS),
 
     /** Returns the members and the leader as a {@link MemberList}. */
-    public static final int MEMBERS = 21;
+    MEMBERS(21, Role.CLIENT, Purpose.OPERATION),
 
     /** Returns the receiver's {@code MemberReport}. */
-    public static final int STATUS = 22;
+    STATUS(22, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Takes a snapshot on the receiver and returns its index. */
-    public static final int SNAPSHOT = 23;
-
-    /** Returns the receiver's version, and may close its way back to older ones. */
-    public static final int VERSION = 50;
-
-    /** Raises the version that the cluster requires. */
-    public static final int REQUIRE_VERSION = 51;
+    SNAPSHOT(23, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Prepares the receiver for a verification, or returns its progress and its state's digest. */
-    public static final int DIGEST = 40;
+    DIGEST(40, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Pins what a verification compares, and writes its beginning. Refused only if the application's code has not begun. */
-    public static final int TRY_PIN = 41;
+    TRY_PIN(41, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Returns the receiver's version, and may close its way back to older ones. */
+    VERSION(50, Role.MEMBER, Purpose.OPERATION),
+
+    /** Raises the version that the cluster requires. */
+    REQUIRE_VERSION(51, Role.CLIENT, Purpose.PRECONDITION),
 
     /**
      * Returns whether the receiver is empty or a member. The request is a flag: whether an empty receiver's reply may decide
      * that a cluster is founded.
      */
-    public static final int PRESENCE = 60;
+    PRESENCE(60, Role.MEMBER, Purpose.OPERATION),
 
     /** Returns a host's {@link GroupLocations} for the names in the request. */
-    public static final int LOCATE = 70;
+    LOCATE(70, Role.CLIENT, Purpose.OPERATION),
 
     /** Returns a host's {@code HostStatus}. */
-    public static final int HOST_STATUS = 71;
+    HOST_STATUS(71, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Spreads the groups' leaders over the hosts, and returns how many have moved. A flag limits it to the assigned groups that the receiver leads. */
-    public static final int BALANCE_LEADERS = 72;
+    BALANCE_LEADERS(72, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Starts the receiver's stopped replica of a group again. The reply is empty. */
-    public static final int RESTART_REPLICA = 73;
+    RESTART_REPLICA(73, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Removes a host whose files are gone. */
-    public static final int REMOVE_LOST = 74;
+    REMOVE_LOST(74, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
     /** Returns the catalogue of a host's groups, after a linearizable read. */
-    public static final int CATALOGUE = 75;
+    CATALOGUE(75, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** {@link #BACKUP} for the hosted group whose name precedes the request. The reply is empty if it does not run there. */
-    public static final int GROUP_BACKUP = 76;
+    GROUP_BACKUP(76, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** A step of a backup whose groups are cut at one moment. */
-    public static final int GROUP_CUT = 77;
-
-    /** Returns a host's {@code HostProfile}. */
-    public static final int HOST_PROFILE = 90;
-
-    /** Returns a {@code PlacementStatus}. */
-    public static final int PLACEMENT = 91;
-
-    /** Begins to move a replica from one host to another. The reply is empty. */
-    public static final int MOVE_REPLICA = 92;
-
-    /** Pauses or resumes the planning of moves. The reply is empty. */
-    public static final int PAUSE_MOVES = 93;
-
-    /** Creates a group, and replies when it takes commands. The reply is empty. */
-    public static final int CREATE_GROUP = 94;
-
-    /** Deletes a group or a set of shards, and returns whether there was one. */
-    public static final int DELETE_GROUP = 95;
-
-    /** Has the receiver's stopped replica of a group replaced by a fresh copy. The reply is empty. */
-    public static final int REPAIR_REPLICA = 96;
-
-    /** Plans or performs the recovery of a group, and returns a {@code GroupRecovery}. */
-    public static final int RECOVER_GROUP = 97;
-
-    /** Returns the {@code ReplicaFacts} of the receiver's replica of a group. */
-    public static final int REPLICA_FACTS = 98;
-
-    /** A step of a restore into a running cluster; see {@code RestoreStep}. */
-    public static final int RESTORE = 99;
-
-    /** Succeeds when a group's leader has proven that it leads. */
-    public static final int AWAIT_LEADER = 100;
+    GROUP_CUT(77, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Replicates a command with a key. */
-    public static final int PROPOSE_WITH_KEY = 80;
+    PROPOSE_WITH_KEY(80, Role.CLIENT, Purpose.COMMAND),
 
     /** Hands over the messages of another group. */
-    public static final int DELIVER = 81;
+    DELIVER(81, Role.MEMBER, Purpose.COMMAND),
 
     /** An operator's request about the effects. */
-    public static final int EFFECTS = 82;
+    EFFECTS(82, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Returns the receiver's calendar time in milliseconds. */
-    public static final int TIME = 83;
+    TIME(83, Role.MEMBER, Purpose.OPERATION),
 
-    private CallKind() {}
+    /** Returns a host's {@code HostProfile}. */
+    HOST_PROFILE(90, Role.MEMBER, Purpose.OPERATION),
+
+    /** Returns a {@code PlacementStatus}. */
+    PLACEMENT(91, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Begins to move a replica from one host to another. The reply is empty. */
+    MOVE_REPLICA(92, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Pauses or resumes the planning of moves. The reply is empty. */
+    PAUSE_MOVES(93, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Creates a group, and replies when it takes commands. The reply is empty. */
+    CREATE_GROUP(94, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Deletes a group or a set of shards, and returns whether there was one. */
+    DELETE_GROUP(95, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Has the receiver's stopped replica of a group replaced by a fresh copy. The reply is empty. */
+    REPAIR_REPLICA(96, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Plans or performs the recovery of a group, and returns a {@code GroupRecovery}. */
+    RECOVER_GROUP(97, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Returns the {@code ReplicaFacts} of the receiver's replica of a group. */
+    REPLICA_FACTS(98, Role.MEMBER, Purpose.OPERATION),
+
+    /** A step of a restore into a running cluster; see {@code RestoreStep}. */
+    RESTORE(99, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Succeeds when a group's leader has proven that it leads. */
+    AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
+
+    /** Stands for every number that this version does not know. Never sent. */
+    UNKNOWN(0, Role.MEMBER, Purpose.OPERATION);
+
+    /** What a caller's certificate must grant. Each role may also make the calls of the roles before it. */
+    public enum Role {
+        CLIENT,
+        ADMINISTRATOR,
+        MEMBER
+    }
+
+    private enum Purpose {
+        /** Is needed to join or to operate a cluster. */
+        OPERATION,
+        /** An operation that adds, removes or changes a member. */
+        MEMBER_CHANGE,
+        /** Carries commands of the application. */
+        COMMAND,
+        /** Uses the replicated state without a command of the application. */
+        STATE_ACCESS,
+        /** Frees replicated state that would also expire. */
+        CLEANUP,
+        /** Waits for, or brings about, what the application's next request needs. */
+        PRECONDITION
+    }
+
+    private static final CallKind[] BY_NUMBER = byNumber();
+
+    private final int number;
+    private final Role role;
+    private final Purpose purpose;
+
+    CallKind(int number, Role role, Purpose purpose) {
+        this.number = number;
+        this.role = role;
+        this.purpose = purpose;
+    }
+
+    private static CallKind[] byNumber() {
+        int highest = Arrays.stream(values()).mapToInt(CallKind::number).max().orElseThrow();
+        CallKind[] kinds = new CallKind[highest + 1];
+        Arrays.fill(kinds, UNKNOWN);
+        for (CallKind kind : values()) {
+            kinds[kind.number] = kind;
+        }
+        return kinds;
+    }
+
+    /** Returns the kind with a number from the wire, or {@link #UNKNOWN}. */
+    public static CallKind of(int number) {
+        return number >= 0 && number < BY_NUMBER.length ? BY_NUMBER[number] : UNKNOWN;
+    }
+
+    public int number() {
+        return number;
+    }
+
+    public Role role() {
+        return role;
+    }
+
+    /** Whether the call is served even when clients have used up their share of the port. */
+    public boolean isEssential() {
+        return purpose == Purpose.OPERATION || purpose == Purpose.MEMBER_CHANGE;
+    }
+
+    /** Whether the call carries commands, which the application's code decodes and checks. */
+    public boolean isCommand() {
+        return purpose == Purpose.COMMAND;
+    }
+
+    public boolean changesMembers() {
+        return purpose == Purpose.MEMBER_CHANGE;
+    }
+
+    /** Whether a client uses the call to reach a group's state machine or its sessions. */
+    public boolean isClientAccessToState() {
+        return role == Role.CLIENT
+                && (purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS || purpose == Purpose.CLEANUP);
+    }
+
+    /** Whether a replica that is being moved sends the caller to another one, since it may stop before it knows the outcome. */
+    public boolean needsSettledReplica() {
+        return purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS;
+    }
 }

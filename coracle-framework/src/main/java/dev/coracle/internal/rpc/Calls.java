@@ -32,11 +32,11 @@ public final class Calls {
      * @param clusterId 0 for the default of {@code caller}: its own cluster on a member, none on a client
      */
     public static CompletableFuture<byte[]> send(
-            Caller caller, long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            Caller caller, long clusterId, String address, CallKind kind, byte[] request, Duration timeout) {
         try {
             return clusterId == 0
-                    ? caller.call(address, kind, request, timeout)
-                    : caller.call(clusterId, address, kind, request, timeout);
+                    ? caller.call(address, kind.number(), request, timeout)
+                    : caller.call(clusterId, address, kind.number(), request, timeout);
         } catch (IllegalArgumentException e) {
             return invalidAddress(address, e);
         }
@@ -87,8 +87,8 @@ public final class Calls {
     }
 
     /** Whether the refusal of a well-formed call shows that the receiver's version does not know its kind. */
-    public static boolean isUnknownKind(int kind, String refusal) {
-        return Refusal.UNREADABLE_CALL.isIn(refusal, kind);
+    public static boolean isUnknownKind(CallKind kind, String refusal) {
+        return Refusal.UNREADABLE_CALL.isIn(refusal, kind.number());
     }
 
     public static boolean isOtherCluster(Throwable error) {

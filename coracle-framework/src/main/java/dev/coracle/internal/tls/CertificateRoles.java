@@ -16,7 +16,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -43,48 +42,6 @@ public record CertificateRoles(List<String> names, String objection) {
     private static final String CLIENT = "coracle:client";
     private static final String ADMINISTRATOR = "coracle:administrator";
     private static final String MEMBER = "coracle:member";
-
-    /** Administrators may make these calls and {@link #ADMINISTRATOR_CALLS}; members may make any call. */
-    private static final Set<Integer> CLIENT_CALLS = Set.of(
-            CallKind.DIALECT,
-            CallKind.MEMBERS,
-            CallKind.LOCATE,
-            CallKind.PROPOSE,
-            CallKind.PROPOSE_WITH_INDEX,
-            CallKind.PROPOSE_WITH_KEY,
-            CallKind.QUERY,
-            CallKind.REQUIRE_VERSION,
-            CallKind.AWAIT_APPLIED,
-            CallKind.OPEN_SESSION,
-            CallKind.PROPOSE_IN_SESSION,
-            CallKind.CLOSE_SESSION);
-
-    private static final Set<Integer> ADMINISTRATOR_CALLS = Set.of(
-            CallKind.STATUS,
-            CallKind.HOST_STATUS,
-            CallKind.BALANCE_LEADERS,
-            CallKind.RESTART_REPLICA,
-            CallKind.PLACEMENT,
-            CallKind.MOVE_REPLICA,
-            CallKind.PAUSE_MOVES,
-            CallKind.CREATE_GROUP,
-            CallKind.DELETE_GROUP,
-            CallKind.REPAIR_REPLICA,
-            CallKind.RECOVER_GROUP,
-            CallKind.RESTORE,
-            CallKind.REMOVE_LOST,
-            CallKind.SNAPSHOT,
-            CallKind.BACKUP,
-            CallKind.CATALOGUE,
-            CallKind.GROUP_BACKUP,
-            CallKind.GROUP_CUT,
-            CallKind.EFFECTS,
-            CallKind.DIGEST,
-            CallKind.TRY_PIN,
-            CallKind.TRANSFER,
-            CallKind.REMOVE,
-            CallKind.CHANGE_ROLES,
-            CallKind.LEAVE_JOINT);
 
     CertificateRoles(List<String> names) {
         this(names, "");
@@ -164,18 +121,21 @@ public record CertificateRoles(List<String> names, String objection) {
     }
 
     /** Authorizes a call. */
-    public Verdict mayCall(int kind) {
-        boolean administrator = names.contains(ADMINISTRATOR);
-        if (isMember()
-                || (ADMINISTRATOR_CALLS.contains(kind) && administrator)
-                || (CLIENT_CALLS.contains(kind) && (administrator || names.contains(CLIENT)))) {
+    public Verdict mayCall(CallKind kind) {
+        if (isMember()) {
             return Verdict.ACCEPTED;
         }
-        if (ADMINISTRATOR_CALLS.contains(kind) || CLIENT_CALLS.contains(kind)) {
-            String role = CLIENT_CALLS.contains(kind) ? CLIENT : ADMINISTRATOR;
-            return refused("the certificate does not allow this request", "the URI " + role);
-        }
-        return notAMember();
+        return switch (kind.role()) {
+            case CLIENT -> names.contains(ADMINISTRATOR) ? Verdict.ACCEPTED : require(CLIENT);
+            case ADMINISTRATOR -> require(ADMINISTRATOR);
+            case MEMBER -> notAMember();
+        };
+    }
+
+    private Verdict require(String role) {
+        return names.contains(role)
+                ? Verdict.ACCEPTED
+                : refused("the certificate does not allow this request", "the URI " + role);
     }
 
     /** Authorizes a request that only members and administrators may send. */

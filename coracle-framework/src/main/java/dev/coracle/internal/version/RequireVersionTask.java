@@ -22,7 +22,7 @@ public record RequireVersionTask(Version version, Leader leader) implements Void
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.REQUIRE_VERSION;
     }
 

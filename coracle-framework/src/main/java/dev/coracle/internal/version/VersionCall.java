@@ -100,7 +100,7 @@ public final class VersionCall {
         });
     }
 
-    private CompletableFuture<byte[]> send(String address, int kind, byte[] request, int attempts) {
+    private CompletableFuture<byte[]> send(String address, CallKind kind, byte[] request, int attempts) {
         return Calls.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
                 .exceptionallyCompose(error -> attempts > 1 && Calls.is(CallException.Kind.UNREACHABLE, error)
                         ? send(address, kind, request, attempts - 1)

@@ -126,7 +126,7 @@ class ClientClusterTest {
                 .bool(false)
                 .toByteArray()
                 .length;
-        return kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer;
+        return kind == CallKind.MEMBERS.number() ? Arrays.copyOf(answer, answer.length - tail) : answer;
     }
 
     private RaftClient.Builder<String, Long> client() {
@@ -186,11 +186,11 @@ class ClientClusterTest {
     void anOlderMembersFirstSnapshotIsNotTrusted() throws Exception {
         Set<Integer> seen = ConcurrentHashMap.newKeySet();
         World world = answering((kind, answer) -> {
-            if (kind == CallKind.SNAPSHOT && seen.add(kind)) {
+            if (kind == CallKind.SNAPSHOT.number() && seen.add(kind)) {
                 return CompletableFuture.completedFuture(
                         new ByteWriter().int64(1).toByteArray());
             }
-            return kind == CallKind.BACKUP && seen.add(kind)
+            return kind == CallKind.BACKUP.number() && seen.add(kind)
                     ? first.propose("not in the first snapshot").thenApply(line -> answer)
                     : CompletableFuture.completedFuture(older(kind, answer));
         });
@@ -207,7 +207,7 @@ class ClientClusterTest {
     void aRestoredClusterIsFollowedButDoesNotDecideACommandInDoubt() throws Exception {
         CompletableFuture<Boolean> applied = new CompletableFuture<>();
         CompletableFuture<byte[]> lost = new CompletableFuture<>();
-        World world = answering((kind, answer) -> kind == CallKind.PROPOSE_IN_SESSION && applied.complete(true)
+        World world = answering((kind, answer) -> kind == CallKind.PROPOSE_IN_SESSION.number() && applied.complete(true)
                 ? lost
                 : CompletableFuture.completedFuture(answer));
         try (RaftClient<String, Long> client = client().open(world)) {
@@ -289,7 +289,8 @@ class ClientClusterTest {
                 CompletableFuture.failedFuture(new CallException(CallException.Kind.UNREACHABLE, true, "lost"));
         World world = answering((kind, answer) -> {
             // The journal refuses queries, which shows that a leader has run one.
-            if (kind != CallKind.QUERY || !new String(answer, StandardCharsets.ISO_8859_1).contains("not support")) {
+            if (kind != CallKind.QUERY.number()
+                    || !new String(answer, StandardCharsets.ISO_8859_1).contains("not support")) {
                 return CompletableFuture.completedFuture(answer);
             }
             return arrivals.incrementAndGet() > 1
@@ -309,7 +310,7 @@ class ClientClusterTest {
         Cluster.handOver(first, first.id());
         AtomicInteger arrivals = new AtomicInteger();
         World world = answering(Set.of(address), (kind, answer) -> {
-            if (kind != CallKind.QUERY) {
+            if (kind != CallKind.QUERY.number()) {
                 return CompletableFuture.completedFuture(answer);
             }
             arrivals.incrementAndGet();

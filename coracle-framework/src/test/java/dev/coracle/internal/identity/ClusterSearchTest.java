@@ -121,7 +121,7 @@ class ClusterSearchTest {
         assertThat(search((address, round) -> member(CLUSTER, directory.promisedIncarnation())))
                 .isInstanceOf(Outcome.Found.class);
         try (Caller decider = real.networks().caller(null)) {
-            decider.call(self, CallKind.PRESENCE, new byte[] {1}, Cluster.PATIENCE)
+            decider.call(self, CallKind.PRESENCE.number(), new byte[] {1}, Cluster.PATIENCE)
                     .join();
         }
         assertThat(search.decide()).isFalse();

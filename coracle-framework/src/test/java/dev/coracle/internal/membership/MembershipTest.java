@@ -196,7 +196,7 @@ class MembershipTest {
                         real,
                         network -> new Wrapped(network, (address, kind, request, timeout) -> {
                             // What such a node does not know it refuses.
-                            boolean unknown = kind == CallKind.IDENTIFY_JOINER;
+                            boolean unknown = kind == CallKind.IDENTIFY_JOINER.number();
                             return network.call(address, unknown ? Integer.MAX_VALUE : kind, request, timeout);
                         })));
         try (first) {
@@ -208,7 +208,7 @@ class MembershipTest {
                     })));
             Raft<String, Long, Journal> second = join("b", first);
             assertThat(second.members()).extracting(Member::role).doesNotContain(Member.Role.LEARNER);
-            assertThat(asked).contains(CallKind.JOIN).doesNotContain(CallKind.CHANGE_MEMBERS);
+            assertThat(asked).contains(CallKind.JOIN.number()).doesNotContain(CallKind.CHANGE_MEMBERS.number());
             cluster.stop("b");
         }
     }
@@ -319,7 +319,7 @@ class MembershipTest {
         cluster.in(onNetwork(
                 World.real(),
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind == CallKind.IDENTIFY_JOINER && calls.incrementAndGet() <= 2) {
+                    if (kind == CallKind.IDENTIFY_JOINER.number() && calls.incrementAndGet() <= 2) {
                         return CompletableFuture.failedFuture(new CallException(failure, false, "failed by the test"));
                     }
                     return network.call(address, kind, request, timeout);
@@ -464,7 +464,7 @@ class MembershipTest {
         World cutOff = onNetwork(
                 real,
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind != CallKind.JOIN) {
+                    if (kind != CallKind.JOIN.number()) {
                         return network.call(address, kind, request, timeout);
                     }
                     lost.incrementAndGet();
@@ -495,7 +495,7 @@ class MembershipTest {
                         real,
                         network -> new Wrapped(network, (address, kind, request, timeout) -> {
                             CompletableFuture<byte[]> answer = network.call(address, kind, request, timeout);
-                            boolean hold = kind == CallKind.IDENTIFY_JOINER && held.getAndIncrement() == 0;
+                            boolean hold = kind == CallKind.IDENTIFY_JOINER.number() && held.getAndIncrement() == 0;
                             return hold ? gate.thenCombine(answer, (open, bytes) -> bytes) : answer;
                         })));
         RaftBuilder<String, Long, Journal> builder = cluster.builder("b").join(first.raftAddress());
@@ -504,7 +504,7 @@ class MembershipTest {
         World mute = onNetwork(
                 real,
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind != CallKind.JOIN) {
+                    if (kind != CallKind.JOIN.number()) {
                         return network.call(address, kind, request, timeout);
                     }
                     try {
@@ -563,7 +563,7 @@ class MembershipTest {
         World onNetwork = onNetwork(
                 real,
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind != CallKind.CONFIRM_IDENTITY) {
+                    if (kind != CallKind.CONFIRM_IDENTITY.number()) {
                         return network.call(address, kind, request, timeout);
                     }
                     // The other member asks the same meanwhile, and what it is promised cannot be written; it never
@@ -572,7 +572,7 @@ class MembershipTest {
                     try {
                         Identity own = Identity.read(new ByteReader(request));
                         byte[] others = new Identity(own.clusterId(), 2, 7).encode();
-                        network.call(network.boundAddress(), CallKind.CONFIRM_IDENTITY, others, timeout);
+                        network.call(network.boundAddress(), CallKind.CONFIRM_IDENTITY.number(), others, timeout);
                     } catch (ByteReader.MalformedException e) {
                         return CompletableFuture.failedFuture(e);
                     }

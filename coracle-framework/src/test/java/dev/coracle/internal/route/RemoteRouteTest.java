@@ -112,7 +112,7 @@ class RemoteRouteTest {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
                 CompletableFuture<byte[]> reply = new CompletableFuture<>();
-                if (kind != CallKind.MEMBERS) {
+                if (kind != CallKind.MEMBERS.number()) {
                     sent.add(new Sent(address, request[0] != 0, reply));
                 } else if (!silent.contains(address)) {
                     reply.complete(new MemberList(

@@ -37,7 +37,7 @@ public record ControlTask(
     }
 
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.EFFECTS;
     }
 

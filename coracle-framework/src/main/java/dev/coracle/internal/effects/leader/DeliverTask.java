@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record DeliverTask(MessageBatch delivery, @Nullable MessageIntake<?> intake) implements LeaderTask<Receipt> {
     @Override
-    public int kind() {
+    public CallKind kind() {
         return CallKind.DELIVER;
     }
 

@@ -31,37 +31,20 @@ public final class ReplicaCalls implements CallHandler {
         this.queue = queue;
     }
 
-    /** Whether a kind of call carries a command of the application. */
-    private static boolean isCommand(int kind) {
-        return kind == CallKind.PROPOSE
-                || kind == CallKind.PROPOSE_WITH_INDEX
-                || kind == CallKind.PROPOSE_IN_SESSION
-                || kind == CallKind.PROPOSE_WITH_KEY
-                || kind == CallKind.DELIVER;
-    }
-
-    private static boolean changesMembers(int kind) {
-        return kind == CallKind.REMOVE
-                || kind == CallKind.REMOVE_LOST
-                || kind == CallKind.CHANGE_ROLES
-                || kind == CallKind.CHANGE_MEMBERS
-                || kind == CallKind.JOIN
-                || kind == CallKind.ANNOUNCE;
-    }
-
     @Override
     public boolean isEssential(int kind) {
-        return GroupCalls.isEssential(kind);
+        return CallKind.of(kind).isEssential();
     }
 
     @Override
     public void handle(long from, int kind, byte[] request, Responder responder) {
-        if ((isCommand(kind) || kind == CallKind.QUERY || kind == CallKind.OPEN_SESSION) && inTransit.getAsBoolean()) {
+        CallKind call = CallKind.of(kind);
+        if (call.needsSettledReplica() && inTransit.getAsBoolean()) {
             responder.answer(TaskCodec.failure(
                     new Failure(Failure.Kind.NOT_LEADER, node.leader(), "the replica there is being moved")));
-        } else if (isCommand(kind)) {
+        } else if (call.isCommand()) {
             queue.add(new Command(from, kind, request, responder));
-        } else if (from == RawNode.NONE && changesMembers(kind)) {
+        } else if (from == RawNode.NONE && call.changesMembers()) {
             responder.answer(TaskCodec.failure(Replies.refused(MEMBERS_FOLLOW_HOSTS)));
         } else {
             group.handle(from, kind, request, responder);

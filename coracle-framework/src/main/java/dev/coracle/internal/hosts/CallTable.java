@@ -1,0 +1,79 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.member.GroupCalls;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallHandler;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/** The handler of each kind of call that a host answers itself; the other kinds go to its root group. Filled before the port opens. */
+final class CallTable implements CallHandler {
+    interface Handler {
+        void handle(ByteReader request, Responder responder) throws MalformedException;
+    }
+
+    private final Map<CallKind, Handler> handlers = new EnumMap<>(CallKind.class);
+    private final CallHandler root;
+
+    CallTable(CallHandler root) {
+        this.root = root;
+    }
+
+    void on(CallKind kind, Handler handler) {
+        if (handlers.putIfAbsent(kind, handler) != null) {
+            throw new IllegalStateException(kind + " already has a handler");
+        }
+    }
+
+    @Override
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        CallKind call = CallKind.of(kind);
+        Handler handler = handlers.get(call);
+        if (handler != null) {
+            try {
+                handler.handle(new ByteReader(request), responder);
+            } catch (MalformedException e) {
+                GroupCalls.refuse(kind, e, responder);
+            }
+        } else if (from == RawNode.NONE && call.isClientAccessToState()) {
+            // Only hosts may reach the catalogue, whose commands create and drop replicas.
+            responder.refuse("this is a RaftHost, and the request names none of its groups. Use a HostClient");
+        } else {
+            root.handle(from, kind, request, responder);
+        }
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return root.isEssential(kind);
+    }
+
+    @Override
+    public long reservedRequestBytes() {
+        return root.reservedRequestBytes();
+    }
+
+    /** A reply that tells the caller whether a failed request may have taken effect. */
+    static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
+        return Replies.of(result -> responder.answer(encoder.apply(result)), failure -> {
+            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+                responder.unknown(failure.text());
+            } else {
+                responder.refuse(failure.text());
+            }
+        });
+    }
+
+    /** Like {@link #answering}, for a request without a result. */
+    static Reply<Done> confirming(Responder responder) {
+        return answering(responder, done -> new byte[0]);
+    }
+}
