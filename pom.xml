@@ -307,6 +307,7 @@
                 <sourceFileExclude>module-info.java</sourceFileExclude>
                 <sourceFileExclude>**/internal/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/contracts/mutants/**</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/node/text/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/transport/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/raft/*/*</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/wal/*/*</sourceFileExclude>

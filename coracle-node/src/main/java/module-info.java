@@ -13,6 +13,11 @@ module dev.coracle.node {
     exports dev.coracle.node.host to
             dev.coracle,
             dev.coracle.testkit;
+    exports dev.coracle.node.text to
+            dev.coracle,
+            dev.coracle.commands,
+            dev.coracle.junit,
+            dev.coracle.metrics;
     exports dev.coracle.node.transport to
             dev.coracle,
             dev.coracle.cli,

@@ -7,6 +7,7 @@ import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.wal.shared.HostContents;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -140,7 +141,7 @@ public final class ClusterCommand implements Runnable {
                 origin.backup(out, options);
                 return;
             } catch (IOException e) {
-                boolean groupIsDown = String.valueOf(e.getMessage()).startsWith("no host can back up");
+                boolean groupIsDown = Phrase.GROUP_DOWN.begins(e.getMessage());
                 if (!out.isIntactAndNotEmpty()
                         || groupIsDown
                         || !origin.directories.isEmpty()
@@ -221,8 +222,7 @@ public final class ClusterCommand implements Runnable {
                     client.backup(out);
                 } catch (IOException e) {
                     // Hosts refuse that request, before anything is written.
-                    if (!RunningCluster.areHosts(client)
-                            && !String.valueOf(e.getMessage()).contains("this is a RaftHost")) {
+                    if (!RunningCluster.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
                         throw e;
                     }
                     backupHosts(out, options);

@@ -3,6 +3,7 @@ package dev.coracle.commands;
 import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ final class GroupChoice {
         try {
             return RunningCluster.await(hosts.placement()).groups();
         } catch (CommandFailedException e) {
-            if (!String.valueOf(e.getMessage()).contains("runs an older Coracle")) {
+            if (!Phrase.OLDER_HOST.isIn(e.getMessage())) {
                 throw e;
             }
             return RunningCluster.await(hosts.status()).groups().stream()

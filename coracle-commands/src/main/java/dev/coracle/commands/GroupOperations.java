@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
+import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
@@ -37,7 +38,8 @@ final class GroupOperations {
                 try (HostClient hosts = cluster.openHosts()) {
                     return run(hosts, spec.commandLine().getOut());
                 } catch (CommandFailedException e) {
-                    throw String.valueOf(e.getMessage()).contains("the caller expects a RaftHost")
+                    throw String.valueOf(e.getMessage())
+                                    .contains(Phrase.CALLER_EXPECTS.words() + Phrase.HOST_KIND.words())
                             ? new CommandFailedException(
                                     "these are single members, which have no groups: see `cluster status`")
                             : e;

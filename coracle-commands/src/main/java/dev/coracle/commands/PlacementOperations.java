@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
 import java.io.PrintWriter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -86,7 +87,7 @@ final class PlacementOperations {
                             .orElseThrow(() -> unfinished);
                     if (status.moving().isEmpty()
                             || !status.obstacles().isEmpty()
-                            || !String.valueOf(unfinished.getMessage()).contains("have not given up")) {
+                            || !Phrase.STILL_DRAINING.isIn(unfinished.getMessage())) {
                         status.obstacles().stream().map(GroupTable::visible).forEach(out::println);
                         throw unfinished;
                     }

@@ -7,6 +7,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.node.text.Phrase;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,7 +158,7 @@ public final class RaftHostExtension
             if (status.moving().isEmpty()
                     && status.planned().isEmpty()
                     && status.hosts().stream()
-                                    .filter(host -> !host.problem().contains("not answer"))
+                                    .filter(host -> !Phrase.HOST_SILENT.isIn(host.problem()))
                                     .count()
                             >= hosts.size()) {
                 return;

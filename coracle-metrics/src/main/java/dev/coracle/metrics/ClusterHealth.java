@@ -4,6 +4,7 @@ import static dev.coracle.metrics.RecentHistory.name;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.node.text.Phrase;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -110,10 +111,10 @@ final class ClusterHealth {
             return new Condition(Severity.WARNING, "Runs, but reports no status", true);
         }
         // Reports state these faults only as text.
-        if (report.warnings().stream().anyMatch(warning -> warning.contains(" hangs: "))) {
+        if (report.warnings().stream().anyMatch(Phrase.HANGS::isIn)) {
             return new Condition(Severity.CRITICAL, "Hangs", false);
         }
-        if (report.warnings().contains("its disk is nearly full")) {
+        if (report.warnings().contains(Phrase.DISK_FULL.words())) {
             return new Condition(Severity.CRITICAL, "Disk full", false);
         }
         if (leader == null || report.leader() != leader.member().id()) {

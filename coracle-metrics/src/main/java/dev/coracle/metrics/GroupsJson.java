@@ -9,6 +9,7 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
 import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -114,7 +115,7 @@ final class GroupsJson {
         }
         // With a stopped replica on any host, its group survives fewer failures than the hosts' headline says.
         boolean weakened = problems.size() > hosts.problems().size()
-                || problems.stream().anyMatch(problem -> problem.contains(": its replica of "));
+                || problems.stream().anyMatch(problem -> problem.contains(": " + Phrase.REPLICA.words()));
         return weakened && hosts.severity() != Severity.CRITICAL
                 ? new ClusterHealth.Verdict(Severity.WARNING, "Groups need attention", hosts.detail(), problems)
                 : new ClusterHealth.Verdict(hosts.severity(), hosts.headline(), hosts.detail(), problems);

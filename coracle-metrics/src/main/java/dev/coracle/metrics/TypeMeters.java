@@ -4,6 +4,7 @@ import dev.coracle.GroupStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
+import dev.coracle.node.text.Phrase;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -119,7 +120,8 @@ final class TypeMeters {
 
     /** A replica that does not vote goes on naming its last leader, and only its reason says that it hears none. */
     private static boolean hearsLeader(RaftStatus replica) {
-        return replica.leader() != 0 && !replica.activity().unreadyReason().startsWith("it knows no leader");
+        return replica.leader() != 0
+                && !Phrase.NO_LEADER.begins(replica.activity().unreadyReason());
     }
 
     static Set<String> typesOf(RaftHost host) {

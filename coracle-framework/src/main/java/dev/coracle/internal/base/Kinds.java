@@ -1,5 +1,7 @@
 package dev.coracle.internal.base;
 
+import dev.coracle.node.text.Phrase;
+
 /** Compares and describes the kinds of clusters, in the text form that {@code ClusterKind} has in files and messages. */
 public final class Kinds {
     /** The kind of older versions and of operators' tools. It matches every kind. */
@@ -45,7 +47,7 @@ public final class Kinds {
             return "a single group";
         }
         if (kind.equals(HOST)) {
-            return "a RaftHost with many groups";
+            return Phrase.HOST_KIND.words() + " with many groups";
         }
         if (kind.equals(APPLICATION)) {
             return "an application";

@@ -14,6 +14,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -171,8 +172,8 @@ public final class HostBackups {
             }
             reasons.add(address + ": its replica does not run");
         }
-        throw new IOException("no host can back up the group \"" + group + "\": " + String.join("; ", reasons) + ". "
-                + HostBackup.LEAVE_OUT);
+        throw new IOException(Phrase.GROUP_DOWN.words() + " the group \"" + group + "\": " + String.join("; ", reasons)
+                + ". " + HostBackup.LEAVE_OUT);
     }
 
     /** A host sends the group that has the name now, whose type may not be the one that the backup records. */

@@ -9,6 +9,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.RecoveryCall;
 import dev.coracle.internal.status.PlacementCall;
+import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,8 @@ public record PlacementClient(OperatorCalls calls) {
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
                 Calls.isUnknownKind(kind, Calls.text(error))
-                        ? new IOException(address + " runs an older Coracle, which has all groups on all hosts")
+                        ? new IOException(
+                                address + " " + Phrase.OLDER_HOST.words() + ", which has all groups on all hosts")
                         : OperatorCalls.asIoException(error)));
     }
 

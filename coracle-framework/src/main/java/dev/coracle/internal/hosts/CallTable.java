@@ -8,6 +8,7 @@ import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
 import java.util.EnumMap;
@@ -45,7 +46,7 @@ final class CallTable implements CallHandler {
             }
         } else if (from == RawNode.NONE && call.isClientAccessToState()) {
             // Only hosts may reach the catalogue, whose commands create and drop replicas.
-            responder.refuse("this is a RaftHost, and the request names none of its groups. Use a HostClient");
+            responder.refuse(Phrase.IS_HOST.words() + ", and the request names none of its groups. Use a HostClient");
         } else {
             root.handle(from, kind, request, responder);
         }

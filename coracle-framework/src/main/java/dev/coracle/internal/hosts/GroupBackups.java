@@ -15,6 +15,7 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
@@ -26,8 +27,8 @@ record GroupBackups(
     void addTo(CallTable table) {
         table.on(
                 CallKind.BACKUP,
-                (in, responder) ->
-                        responder.refuse("this is a RaftHost with many groups: take its backup with a HostClient"));
+                (in, responder) -> responder.refuse(
+                        Phrase.IS_HOST.words() + " with many groups: take its backup with a HostClient"));
         table.on(CallKind.CATALOGUE, this::sendCatalogue);
         table.on(CallKind.GROUP_CUT, this::cut);
         table.on(CallKind.GROUP_BACKUP, this::sendGroup);

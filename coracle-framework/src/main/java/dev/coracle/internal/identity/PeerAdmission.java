@@ -16,6 +16,7 @@ import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.Admission;
 import dev.coracle.transport.grpc.CallHandler;
@@ -74,7 +75,7 @@ public final class PeerAdmission implements Admission {
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        Refusal.OTHER_KIND.words(Kinds.describe(ownKind)) + ", but the caller expects "
+                        Refusal.OTHER_KIND.words(Kinds.describe(ownKind)) + ", but " + Phrase.CALLER_EXPECTS.words()
                                 + Kinds.describe(clusterKind) + ". Correct the address");
     }
 

@@ -1,6 +1,5 @@
 package dev.coracle.internal.local;
 
-import dev.coracle.StopReason;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.state.CommandTracker;
@@ -9,6 +8,7 @@ import dev.coracle.internal.state.EffectHandler;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Turns the failure that stops a member into advice for its operator. */
 public final class FailureAdvice {
@@ -17,8 +17,6 @@ public final class FailureAdvice {
     static final String OUT_OF_MEMORY =
             "the process has run out of memory. No acknowledged write is lost. End the process, since other parts"
                     + " of it may have failed as well, and give it more memory, or smaller commands and limits";
-
-    private static final String COMMAND_FAILED = "the state machine failed at entry ";
 
     private FailureAdvice() {}
 
@@ -48,14 +46,9 @@ public final class FailureAdvice {
                 + " because it will read the same log. " + GUIDE;
     }
 
-    /** Whether a member's files may be the reason for its stop. They are not if it was closed, or a command threw. */
-    public static boolean suspectsFiles(StopReason reason) {
-        return reason.kind() == StopReason.Kind.FAILED && !reason.text().startsWith(COMMAND_FAILED);
-    }
-
-    /** Whether a member has stopped because a file could not be opened at that moment. Java reports no error numbers. */
-    public static boolean isTemporary(StopReason reason) {
-        Throwable cause = suspectsFiles(reason) ? reason.cause() : null;
+    /** Whether a failure says that a file could not be opened at that moment. Java reports no error numbers. */
+    public static boolean isTemporary(@Nullable Throwable failure) {
+        Throwable cause = failure;
         // The limit guards against a cycle of causes.
         for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
             if ((cause instanceof StorageException storage && storage.isTemporary())
@@ -77,7 +70,7 @@ public final class FailureAdvice {
     /** The advice for a command that threw; {@code skipSetting} is the operator's name for {@code skipEntry}. */
     public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();
-        return COMMAND_FAILED + command.index()
+        return "the state machine failed at entry " + command.index()
                 + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
                 + ApplicationCode.describe(command.thrown())
                 + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"

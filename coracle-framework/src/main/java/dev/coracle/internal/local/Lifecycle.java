@@ -17,6 +17,9 @@ public final class Lifecycle {
     private final AtomicReference<@Nullable StopReason> stopReason = new AtomicReference<>();
     private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
+    /** Null unless a command has thrown. Set before it can become the reason for the stop. */
+    private volatile @Nullable StopReason commandFailure;
+
     public Lifecycle(Consumer<StopReason> shutDown) {
         this.shutDown = shutDown;
     }
@@ -30,6 +33,19 @@ public final class Lifecycle {
 
     public void fail(Throwable cause) {
         stop(failure(cause));
+    }
+
+    /** Stops because the state machine has thrown at a command, which it would also do with other files. */
+    public void failAtCommand(String advice, Throwable thrown) {
+        StopReason reason = new StopReason(StopReason.Kind.FAILED, advice, thrown);
+        commandFailure = reason;
+        stop(reason);
+    }
+
+    /** Whether the member has stopped for a reason that may lie in its files: it was not closed, and no command threw. */
+    public boolean suspectsFiles() {
+        StopReason reason = stopReason.get();
+        return reason != null && reason.kind() == StopReason.Kind.FAILED && !reason.equals(commandFailure);
     }
 
     public boolean hasStopped() {

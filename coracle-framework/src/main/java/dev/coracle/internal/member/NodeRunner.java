@@ -107,12 +107,12 @@ final class NodeRunner {
         }
         if (command == null || command.thrown() != cause) {
             lifecycle.fail(cause);
-            return;
+        } else if (settings.isOnDisk() && cause instanceof UncheckedIOException) {
+            lifecycle.stop(new StopReason(StopReason.Kind.FAILED, FailureAdvice.ofDisk(command), cause));
+        } else {
+            lifecycle.failAtCommand(
+                    FailureAdvice.of(command, context.identity().clusterId(), settings.name("skipEntry")), cause);
         }
-        String advice = settings.isOnDisk() && cause instanceof UncheckedIOException
-                ? FailureAdvice.ofDisk(command)
-                : FailureAdvice.of(command, context.identity().clusterId(), settings.name("skipEntry"));
-        lifecycle.stop(new StopReason(StopReason.Kind.FAILED, advice, cause));
     }
 
     private NodeConfig config() {

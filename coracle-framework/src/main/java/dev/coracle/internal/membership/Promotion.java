@@ -19,6 +19,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
@@ -84,7 +85,7 @@ public final class Promotion {
     }
 
     private String warning() {
-        return Ids.nameOf(node.id()) + " does not vote yet: " + reason;
+        return Ids.nameOf(node.id()) + Phrase.AWAITS_VOTE.words() + reason;
     }
 
     private boolean isWaiting() {

@@ -6,6 +6,7 @@ import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -77,7 +78,7 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
 
     private PlacementStatus.Host host(long id) {
         HostProfile profile = survey.profiles().get(id);
-        String problem = profile == null ? "it does not answer" : profile.shortage();
+        String problem = profile == null ? Phrase.HOST_SILENT.words() : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
         } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= CatalogueState.MAX_REPLICAS) {

@@ -27,7 +27,7 @@ public final class GroupReports {
     private static final int UNKNOWN = Vitals.UNKNOWN.toleratedFailures();
 
     /** Begins the warning about a replica whose loop is stuck, or whose queue is full. */
-    static final String NO_ANSWER = "it does not tell its status: ";
+    private static final String NO_ANSWER = "it does not tell its status: ";
 
     private final RequestTimer timer;
     private final Clock clock;
@@ -98,6 +98,7 @@ public final class GroupReports {
         return new ReplicaSample(
                 report(slot, status, status.voters(), hostsOf(vitals.silentPeers())),
                 slot.isPlaced(),
+                false,
                 replica.lastIndex() + replica.applied() + engine.replica().restoredBytes(),
                 engine.status().usage());
     }
@@ -122,7 +123,7 @@ public final class GroupReports {
                 List.of(NO_ANSWER + reason),
                 NO_ANSWER + reason);
         return new ReplicaSample(
-                report(slot, status, status.voters(), List.of()), slot.isPlaced(), view.applied(), List.of());
+                report(slot, status, status.voters(), List.of()), slot.isPlaced(), true, view.applied(), List.of());
     }
 
     private static ReplicaSample notRunning(ReplicaSlot slot) {
@@ -140,7 +141,7 @@ public final class GroupReports {
                 UNKNOWN,
                 Optional.of(slot.whyNotRunning()));
         List<Long> voters = hostsOf(slot.lastVoters());
-        return new ReplicaSample(report(slot, status, voters, List.of()), slot.isPlaced(), 0, List.of());
+        return new ReplicaSample(report(slot, status, voters, List.of()), slot.isPlaced(), false, 0, List.of());
     }
 
     private static ReplicaReport report(

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.GroupCounts;
 import dev.coracle.Usage;
 import dev.coracle.internal.status.Symptoms;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -65,7 +66,7 @@ record GroupSummary(long host, List<ReplicaSample> samples, int elsewhere) {
     }
 
     static String subject(ReplicaSample sample) {
-        return Symptoms.REPLICA + '"' + sample.status().name() + "\" ";
+        return Phrase.REPLICA.words() + '"' + sample.status().name() + "\" ";
     }
 
     GroupCounts counts() {

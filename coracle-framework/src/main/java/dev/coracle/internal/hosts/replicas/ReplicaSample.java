@@ -10,9 +10,10 @@ import java.util.List;
  * One look at a replica.
  *
  * @param placed whether the catalogue wants the replica on this host
+ * @param silent whether the replica runs, but has not told its status
  * @param progress changes whenever the replica stores, applies or restores something
  */
-public record ReplicaSample(ReplicaReport report, boolean placed, long progress, List<Usage> usage) {
+public record ReplicaSample(ReplicaReport report, boolean placed, boolean silent, long progress, List<Usage> usage) {
     public GroupStatus status() {
         return report.status();
     }

@@ -215,14 +215,14 @@ public final class ReplicaSlot {
                         factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
                 started = replica;
                 announceStart();
-                var unused = replica.lifecycle().stopped().thenAccept(this::restartIfTemporary);
+                var unused = replica.lifecycle().stopped().thenAccept(reason -> restartIfTemporary(replica, reason));
             }
         }
     }
 
     /** A supervisor would restart a single member that has failed in this way. Nobody does that for a replica. */
-    private void restartIfTemporary(StopReason reason) {
-        if (FailureAdvice.isTemporary(reason)) {
+    private void restartIfTemporary(StartedReplica replica, StopReason reason) {
+        if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
             worker.schedule(() -> restart(new CompletableFuture<>()), RESTART_PAUSE_NANOS);
         }
     }
@@ -424,8 +424,7 @@ public final class ReplicaSlot {
     /** Whether the replica has stopped for a reason that may lie in its files. */
     boolean mayBeDamaged() {
         StartedReplica last = started;
-        StopReason reason = last == null ? null : last.lifecycle().stopReason();
-        return reason != null && FailureAdvice.suspectsFiles(reason);
+        return last != null && last.lifecycle().suspectsFiles();
     }
 
     /** Whether the catalogue wants a replica here, and is not still moving it. */
@@ -453,7 +452,7 @@ public final class ReplicaSlot {
             return refusal;
         }
         // The text may advise to replace the member, which here would be a whole host.
-        return FailureAdvice.suspectsFiles(reason)
+        return mayBeDamaged()
                 ? reason.text() + ". On a host, `cluster repair " + name + " --on " + host
                         + "` replaces this replica alone"
                 : reason.text();

@@ -76,10 +76,8 @@ final class StartReadiness {
         // The group keeps a former host until all present ones vote, which a replica on a third host may prevent.
         boolean waitsForOthers = sample.isCaughtUp(host);
         long progress = waitsForOthers ? 0 : sample.progress();
-        boolean stalled = waitsForOthers
-                || status.leader() == 0
-                || Symptoms.hangs(status.warnings())
-                || status.unreadyReason().startsWith(GroupReports.NO_ANSWER);
+        boolean stalled =
+                waitsForOthers || status.leader() == 0 || Symptoms.hangs(status.warnings()) || sample.silent();
         if (!stalled || sample.hasStopped()) {
             stalls.remove(status.name());
             return false;

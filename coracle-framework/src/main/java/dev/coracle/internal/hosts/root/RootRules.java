@@ -14,6 +14,7 @@ import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -148,7 +149,7 @@ public final class RootRules extends NativeLeaderRules {
         String names =
                 groups.stream().limit(MAX_NAMED_GROUPS).map(GroupRow::name).collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
-        return Ids.nameOf(host) + " is a learner now, but these groups have not given up their replicas there yet: "
-                + names + more;
+        return Ids.nameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
+                + " their replicas there yet: " + names + more;
     }
 }

@@ -30,7 +30,7 @@ class StartReadinessTest {
                 Optional.empty(),
                 List.of(warnings),
                 unreadyReason);
-        return new ReplicaSample(new ReplicaReport(status, voters, List.of(), 9, 9), true, progress, List.of());
+        return new ReplicaSample(new ReplicaReport(status, voters, List.of(), 9, 9), true, false, progress, List.of());
     }
 
     private String at(long now, ReplicaSample sample) {

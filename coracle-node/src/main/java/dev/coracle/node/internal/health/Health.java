@@ -6,6 +6,7 @@ import dev.coracle.node.internal.apply.ApplierQueue;
 import dev.coracle.node.internal.base.Logging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.node.text.Phrase;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,9 +36,6 @@ public final class Health {
      */
     private static final int RECOVERY_TIMEOUTS = 2;
 
-    // NB: do not reword this text, or the text " hangs: " below. The status pages of all releases search members'
-    // warnings for these exact strings.
-    private static final String DISK_FULL = "its disk is nearly full";
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
     private final String id;
@@ -97,8 +95,8 @@ public final class Health {
     }
 
     private String applierText() {
-        return "its state machine hangs: it has been " + activity.describe() + " for " + stalledTicks / electionTicks
-                + " election timeouts";
+        return "its state machine" + Phrase.HANGS.words() + "it has been " + activity.describe() + " for "
+                + stalledTicks / electionTicks + " election timeouts";
     }
 
     /**
@@ -113,7 +111,7 @@ public final class Health {
     @Nullable
     String hangDescription() {
         if (writes.diskHangs()) {
-            return "its disk hangs: no write has ended for two election timeouts";
+            return Phrase.DISK_HANGS.words() + "no write has ended for two election timeouts";
         }
         return applierHangs() ? applierText() : null;
     }
@@ -122,7 +120,7 @@ public final class Health {
     @Nullable
     public String servingFault() {
         String hanging = hangDescription();
-        return hanging == null && fullTicks > electionTicks ? DISK_FULL : hanging;
+        return hanging == null && fullTicks > electionTicks ? Phrase.DISK_FULL.words() : hanging;
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.base.Ticks;
 import dev.coracle.node.internal.storage.StoredLog;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.Message;
 
 /**
@@ -12,9 +13,6 @@ import dev.coracle.raft.Message;
  * long this node takes to apply the entries up to that index. Used only by the node's event loop.
  */
 public final class Readiness {
-    // NB: do not reword this text. Hosts and their tools search the reasons of replicas for it.
-    private static final String NO_LEADER = "it knows no leader";
-
     private static final long NO_TARGET = -1;
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -115,11 +113,11 @@ public final class Readiness {
             return hanging;
         }
         if (!nodeState.knowsLeader()) {
-            return NO_LEADER;
+            return Phrase.NO_LEADER.words();
         }
         if (!nodeState.isLeader() && ticks.now() - lastHeardTick > Health.HANG_TIMEOUTS * electionTicks) {
             // A node that does not vote never campaigns, and so never forgets its last leader.
-            return NO_LEADER + ": the last one has been silent for three election timeouts";
+            return Phrase.NO_LEADER.words() + ": the last one has been silent for three election timeouts";
         }
         if (restoring || nodeState.applied() < snapshotIndex) {
             return "it is restoring the snapshot at entry " + snapshotIndex;

@@ -1,0 +1,5 @@
+/** Words that one module writes and another recognizes. The package is exported only to Coracle's own modules, and is not API. */
+@NullMarked
+package dev.coracle.node.text;
+
+import org.jspecify.annotations.NullMarked;

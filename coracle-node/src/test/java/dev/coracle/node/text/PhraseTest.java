@@ -1,0 +1,28 @@
+package dev.coracle.node.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A change that fails here gives wrong verdicts wherever members and tools of different versions meet. */
+class PhraseTest {
+    @Test
+    void theWordsAreThoseThatReleasedVersionsWriteAndExpect() {
+        assertThat(Stream.of(Phrase.values()).map(phrase -> phrase + " <" + phrase.words() + ">"))
+                .containsExactlyInAnyOrder(
+                        "HANGS < hangs: >",
+                        "DISK_HANGS <its disk hangs: >",
+                        "DISK_FULL <its disk is nearly full>",
+                        "NO_LEADER <it knows no leader>",
+                        "AWAITS_VOTE < does not vote yet: >",
+                        "REPLICA <its replica of >",
+                        "HOST_SILENT <it does not answer>",
+                        "STILL_DRAINING <have not given up>",
+                        "GROUP_DOWN <no host can back up>",
+                        "IS_HOST <this is a RaftHost>",
+                        "CALLER_EXPECTS <the caller expects >",
+                        "HOST_KIND <a RaftHost>",
+                        "OLDER_HOST <runs an older Coracle>");
+    }
+}
