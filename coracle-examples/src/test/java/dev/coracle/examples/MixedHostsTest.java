@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Hosts of a release and of this version share a cluster. Each version founds it and so leads the catalogue, leads all groups,
+ * Hosts of the newest release and of this version share a cluster. Each version founds it and so leads the catalogue, leads all groups,
  * sends snapshots to the other, serves the other's clients, continues on its directories, and restores its backups.
  */
 @Tag("long")
@@ -55,10 +55,6 @@ class MixedHostsTest {
     private Side released;
     private long sum;
 
-    static List<Path> versions() throws IOException {
-        return Released.oldestAndNewest(Released.versionsWith("hosts.tar.gz"));
-    }
-
     @AfterEach
     void end() throws InterruptedException {
         process.destroyForcibly().waitFor();
@@ -66,7 +62,7 @@ class MixedHostsTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("versions")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     void eachVersionServesTheOther(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);

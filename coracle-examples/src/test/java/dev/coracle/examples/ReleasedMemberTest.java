@@ -113,7 +113,7 @@ class ReleasedMemberTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     void allAreReplacedUnderLoad(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         List<Raft<Long, Long, Sum>> members = new ArrayList<>();

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** The released versions in {@code shared/released}: a folder each, with directories that its members wrote. */
 public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
-    private static final List<String> ORDER = List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54");
+    private static final List<String> ORDER = List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711");
 
     private Released() {}
 
@@ -38,7 +38,13 @@ public final class Released {
         return rank < 0 ? ORDER.size() : rank;
     }
 
-    /** The versions whose members run beside those of this one. The data of all versions are opened. */
+    /** The newest version, if there is any. Older ones run beside this one only where they differ; the data of all are opened. */
+    public static List<Path> newest() throws IOException {
+        List<Path> versions = versions();
+        return versions.subList(Math.max(0, versions.size() - 1), versions.size());
+    }
+
+    /** For what the first version, which knows the fewest calls and formats, does differently. */
     public static List<Path> oldestAndNewest() throws IOException {
         return oldestAndNewest(versions());
     }

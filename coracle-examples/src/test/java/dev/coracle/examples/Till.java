@@ -1,0 +1,137 @@
+package dev.coracle.examples;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.GroupType;
+import dev.coracle.World;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Recipient;
+import dev.coracle.effects.Returned;
+import dev.coracle.effects.Topic;
+import dev.coracle.node.Clock;
+import dev.coracle.rocksdb.RocksDbStateMachine;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The application whose effects the releases have stored, so its rules must not change. It has a sum, which each command returns.
+ * It also runs on the jars of a release.
+ */
+interface Till extends ActiveStateMachine<String, Long> {
+    Topic<Long> SUMS = Topic.of("sums", Codec.int64());
+    GroupType<String, Long, Till> TILL = type("till");
+    GroupType<String, Long, Till> TENANT = type("tenant");
+
+    /** A time at which all stored timers are due. */
+    Instant FUTURE = Instant.parse("2100-07-01T00:00:00Z");
+
+    final class OnHeap extends ActiveValueStateMachine<String, Long, Long> implements Till {
+        OnHeap() {
+            super(0L, Codec.int64(), (sum, command, effects) -> {
+                long next = Till.next(sum, command, effects);
+                return new Next<>(next, next);
+            });
+        }
+    }
+
+    final class OnDisk extends RocksDbStateMachine<String, Long> implements Till {
+        private static final byte[] KEY = "sum".getBytes(StandardCharsets.UTF_8);
+
+        /** Programs of release 4d560711 need this to get their effects. */
+        @Override
+        public Long apply(String command, EntryInfo entry) {
+            return Till.super.apply(command, entry);
+        }
+
+        @Override
+        public Long apply(String command, Effects<String> effects) {
+            long next = Till.next(value(), command, effects);
+            put(KEY, Codec.int64().encode(next));
+            return next;
+        }
+
+        @Override
+        public Long value() {
+            byte[] stored = get(KEY);
+            return stored == null ? 0 : Codec.int64().decode(stored);
+        }
+    }
+
+    Long value();
+
+    @Override
+    default Optional<String> onReturned(Returned message) {
+        return message.commandFor(recipient(message.recipient())).map(command -> command.replace("add", "refund"));
+    }
+
+    /** The numbers of timers, keys and returned messages, and each backlog with its count. */
+    static String pending(EffectsStatus status) {
+        return status.timers() + " " + status.keys() + " " + status.returned() + " "
+                + status.backlogs().stream()
+                        .filter(backlog -> backlog.count() > 0)
+                        .map(backlog -> backlog.name() + " " + backlog.count())
+                        .sorted()
+                        .toList();
+    }
+
+    /** The real world with a calendar that is ahead of the system's. */
+    static World world(long aheadMillis) {
+        World real = World.real();
+        Clock clock = new Clock() {
+            @Override
+            public long nanoTime() {
+                return real.clock().nanoTime();
+            }
+
+            @Override
+            public long timeMillis() {
+                return real.timeMillis() + aheadMillis;
+            }
+        };
+        return new World(clock, real.disk(), real.random(), real.threads(), real.networks());
+    }
+
+    static GroupType<String, Long, Till> typeOf(String group) {
+        return group.startsWith("t-") ? TENANT : TILL;
+    }
+
+    private static GroupType<String, Long, Till> type(String name) {
+        return GroupType.<String, Long, Till>of(name, group -> new OnHeap(), Codec.utf8(), Codec.int64())
+                .commandVersion(command -> command.equals("add 1000") ? 2 : 0)
+                .catchUpEntries(1)
+                .replicas(3);
+    }
+
+    private static Recipient<String> recipient(String group) {
+        return typeOf(group).recipient(group);
+    }
+
+    /** The commands are "add N", "refund N", "at MILLIS NAME N", "cancel NAME" and "send N GROUP [KEY]". */
+    private static long next(long sum, String command, Effects<String> effects) {
+        if (command.equals("add 13")) {
+            throw new CommandRefusedException("not 13");
+        }
+        String[] words = command.split(" ", -1);
+        long next = sum;
+        switch (words[0]) {
+            case "add", "refund" -> {
+                next += Long.parseLong(words[1]);
+                effects.emit(SUMS, next);
+            }
+            case "at" -> effects.schedule(words[2], Instant.ofEpochMilli(Long.parseLong(words[1])), "add " + words[3]);
+            case "cancel" -> effects.cancel(words[1]);
+            case "send" -> {
+                next -= Long.parseLong(words[1]);
+                Recipient<String> recipient = recipient(words[2]);
+                effects.send(words.length > 3 ? recipient.of(words[3]) : recipient, "add " + words[1]);
+            }
+            default -> throw new IllegalArgumentException(command);
+        }
+        return next;
+    }
+}
