@@ -4,6 +4,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.effects.state.Address;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Item;
 import dev.coracle.internal.effects.state.Message;
 import dev.coracle.internal.effects.state.Receipt;
 import dev.coracle.node.Failure;
@@ -34,6 +35,8 @@ public final class OutboxDispatcher {
         boolean busy;
 
         long pauseNanos;
+
+        long batchBytes = BATCH_BYTES;
     }
 
     private final EffectState state;
@@ -71,15 +74,16 @@ public final class OutboxDispatcher {
         for (Address address : state.pendingAddresses()) {
             pending.add(address);
             Progress progress = outboxes.computeIfAbsent(address, absent -> new Progress());
-            EffectState.Batch batch = progress.busy ? null : state.batchAfter(address, progress.confirmed, BATCH_BYTES);
+            EffectState.Batch batch =
+                    progress.busy ? null : state.batchAfter(address, progress.confirmed, progress.batchBytes);
             if (batch != null) {
                 progress.busy = true;
                 BatchSender sender = address.kind() == Address.Kind.TOPIC ? publishers : messages;
                 sender.send(
                         batch,
                         worker.reply(
-                                receipt -> onReceipt(address, progress, receipt, again),
-                                failure -> onFailure(address, progress, failure, again)));
+                                receipt -> onReceipt(batch, progress, receipt, again),
+                                failure -> onFailure(batch, progress, failure, again)));
             }
         }
         outboxes.entrySet().removeIf(entry -> !entry.getValue().busy && !pending.contains(entry.getKey()));
@@ -87,7 +91,11 @@ public final class OutboxDispatcher {
         acknowledgements.advance(again);
     }
 
-    private void onReceipt(Address address, Progress progress, Receipt receipt, Runnable again) {
+    private void onReceipt(EffectState.Batch batch, Progress progress, Receipt receipt, Runnable again) {
+        Address address = batch.address();
+        if (progress.batchBytes < BATCH_BYTES) {
+            progress.batchBytes = Math.min(BATCH_BYTES, 2 * Math.max(progress.batchBytes, bytesOf(batch)));
+        }
         if (receipt.last().isAfter(progress.confirmed)) {
             progress.confirmed = receipt.last();
             acknowledgements.add(address, receipt);
@@ -98,7 +106,17 @@ public final class OutboxDispatcher {
         again.run();
     }
 
-    private void onFailure(Address address, Progress progress, Failure failure, Runnable again) {
+    private static long bytesOf(EffectState.Batch batch) {
+        return batch.items().stream().mapToLong(Item::bytes).sum();
+    }
+
+    private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
+        Address address = batch.address();
+        if (address.kind() == Address.Kind.TOPIC) {
+            // Half may suit a receiver that limits its requests. After that a single event is tried, so that
+            // the oldest pending event is the one that fails by the time an operator looks.
+            progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
+        }
         String problem = Message.shortened(failure.text()).replaceAll("\\p{Cc}", " ");
         problems.put(address, problem);
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));

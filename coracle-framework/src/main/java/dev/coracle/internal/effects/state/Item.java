@@ -31,7 +31,7 @@ public record Item(EffectId id, long timeMillis, String name, byte[] payload) {
     }
 
     /** An estimate of the heap that it takes. */
-    long bytes() {
+    public long bytes() {
         return OVERHEAD_BYTES + (long) payload.length + (name.isEmpty() ? 0 : NAMED_OVERHEAD_BYTES + name.length());
     }
 
