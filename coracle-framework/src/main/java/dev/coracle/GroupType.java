@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -140,10 +141,16 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
 
     /**
      * The limit on each group's effects, as {@link RaftBuilder#maxEffectBytes}. By default all groups of a host share a quarter of
-     * its heap, of which one part of one group gets a quarter at most.
+     * its heap for events and messages, another for timers, and a third one for keys. One group gets a quarter of what the others
+     * leave of each.
      */
     public GroupType<C, R, S> maxEffectBytes(long value) {
         return with(builder -> builder.maxEffectBytes(value));
+    }
+
+    /** Tells which commands a full group still takes, also as messages; see {@link RaftBuilder#addsNoEffects}. */
+    public GroupType<C, R, S> addsNoEffects(Predicate<? super C> value) {
+        return with(builder -> builder.addsNoEffects(value));
     }
 
     /** How long a key is kept, as {@link RaftBuilder#keepKeys}. */

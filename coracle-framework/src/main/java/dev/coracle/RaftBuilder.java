@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -565,6 +566,19 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     public RaftBuilder<C, R, S> maxEffectBytes(long value) {
         settings.require(value > 0, "maxEffectBytes", value, "must be greater than 0");
         settings.maxEffectBytes = value;
+        return this;
+    }
+
+    /**
+     * Tells which commands never emit, send or schedule; they may cancel. The leader takes them although the events, messages or timers
+     * are at {@link #maxEffectBytes}. A new {@linkplain Once key} still needs room among the keys. Must be fast and thread-safe. By
+     * default it is true of no command.
+     *
+     * <p>If such a command adds effects after all, they count as usual. Once a full group has grown by another half of its limit, it
+     * refuses these commands too.
+     */
+    public RaftBuilder<C, R, S> addsNoEffects(Predicate<? super C> value) {
+        settings.addsNoEffects = Objects.requireNonNull(value, "addsNoEffects");
         return this;
     }
 

@@ -10,6 +10,7 @@ import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
@@ -245,7 +246,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         codec,
                         ResultUnwrapper.around(builder.results, origin.cluster()),
                         builder.commandCheck,
-                        command -> Version.needed(command, codec, 0, commandVersion.applyAsInt(command)),
+                        command ->
+                                Needs.of(Version.needed(command, codec, 0, commandVersion.applyAsInt(command)), true),
                         NativeFormat.INSTANCE,
                         world.random()::nextLong,
                         builder.maxEntryBytes,

@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -75,17 +76,29 @@ final class Codecs {
     CommandVersions<Object> versionsOfMember(RaftProperties properties) {
         CommandVersions<Object> versions = versions().getIfAvailable();
         if (versions == null && properties.client() == null) {
-            refuseOtherVersions();
+            refuseOthers(CommandVersions.class);
         }
         return versions;
     }
 
-    /** A bean for another type would be ignored, and the commands that it is meant to hold back would stop older members. */
-    private void refuseOtherVersions() {
-        String[] names = beans.getBeanNamesForType(CommandVersions.class);
+    /** What the bean {@link AddsNoEffects} says; false of all commands if there is none. */
+    Predicate<Object> addsNoEffects() {
+        AddsNoEffects<Object> bean = beans.<AddsNoEffects<Object>>getBeanProvider(
+                        ResolvableType.forClassWithGenerics(AddsNoEffects.class, types.getGeneric(0)))
+                .getIfAvailable();
+        if (bean == null) {
+            refuseOthers(AddsNoEffects.class);
+            return command -> false;
+        }
+        return bean::test;
+    }
+
+    /** A bean for another type of commands would be ignored, which would show only in an upgrade or an outage. */
+    private void refuseOthers(Class<?> kind) {
+        String[] names = beans.getBeanNamesForType(kind);
         if (names.length > 0) {
             throw new IllegalArgumentException("the bean " + names[0] + " does not match the commands of " + owner
-                    + ": declare it as CommandVersions<" + types.getGeneric(0) + ">");
+                    + ": declare it as " + kind.getSimpleName() + "<" + types.getGeneric(0) + ">");
         }
     }
 

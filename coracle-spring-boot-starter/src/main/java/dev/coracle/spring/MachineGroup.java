@@ -30,8 +30,9 @@ final class MachineGroup {
 
     /** @throws IllegalArgumentException if a property or a bean breaks a rule */
     MachineGroup(StateMachine<Object, Object> machine, Codecs codecs, RaftProperties properties) {
-        GroupType<Object, Object, StateMachine<Object, Object>> plain =
-                GroupType.of(NAME, group -> once(machine), codecs.commands(), codecs.results());
+        GroupType<Object, Object, StateMachine<Object, Object>> plain = GroupType.of(
+                        NAME, group -> once(machine), codecs.commands(), codecs.results())
+                .addsNoEffects(codecs.addsNoEffects());
         CommandVersions<Object> versions = codecs.versionsOfMember(properties);
         type = HostSettings.ofApplication(
                 versions == null ? plain : plain.commandVersion(versions::neededBy), properties);

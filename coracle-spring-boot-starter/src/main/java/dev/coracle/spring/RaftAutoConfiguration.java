@@ -66,6 +66,7 @@ public class RaftAutoConfiguration {
             RaftBuilder<Object, Object, StateMachine<Object, Object>> builder =
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
             properties.applyTo(builder, Group.APPLICATION);
+            builder.addsNoEffects(codecs.addsNoEffects());
             Tls.secure(builder, Group.APPLICATION, properties, bundles::getObject);
             RaftProperties.set(
                     codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));

@@ -205,6 +205,7 @@ class RaftAutoConfigurationTest {
                 "commandCheck",
                 "commandVersion",
                 "commandLevel",
+                "addsNoEffects",
                 "stateCodec",
                 "callbackExecutor",
                 "storageObserver",

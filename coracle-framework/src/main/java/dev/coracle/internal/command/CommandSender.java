@@ -13,7 +13,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.NativeFormat;
@@ -41,7 +41,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
      * The settings for encoding and validating commands.
      *
      * @param check refuses a command by throwing {@link CommandRefusedException}
-     * @param needs returns the version that a command needs
+     * @param needs returns what a command needs
      * @param nonces supplies the nonce of a new session's id
      * @param maxEntryBytes the maximum size of an encoded command
      * @param name maps a setting to its name in error messages
@@ -50,7 +50,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
             Codec<C> commands,
             Codec<R> results,
             Consumer<? super C> check,
-            Function<C, Version> needs,
+            Function<C, Needs> needs,
             LogFormat format,
             Supplier<Long> nonces,
             int maxEntryBytes,
@@ -82,11 +82,11 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     /** Replicates a command of Coracle's own. The reply does not wait for the application's callback executor, and must not block. */
     public void proposeOwn(C command, Reply<R> reply) {
-        Version needed = options.needs.apply(command);
+        Needs needed = options.needs.apply(command);
         byte[] data = options.format.wrap(options.commands.encode(command));
         long deadlineNanos = requests.deadline(timeout());
         gate.pass(
-                needed,
+                needed.version(),
                 deadlineNanos,
                 reply,
                 new Attempt<>(requests.route(), new ProposeTask<>(data, needed, options.results), deadlineNanos, reply)
@@ -95,13 +95,13 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            C command, Duration timeout, BiFunction<byte[], Version, LeaderTask<T>> task) {
+            C command, Duration timeout, BiFunction<byte[], Needs, LeaderTask<T>> task) {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
             return requests.failed(requests.exception(refusal));
         }
-        Version needed = options.needs.apply(command);
+        Needs needed = options.needs.apply(command);
         return send(task.apply(options.format.wrap(bytes), needed), needed, bytes.length, timeout);
     }
 
@@ -118,14 +118,14 @@ public final class CommandSender<C, R extends @Nullable Object> {
         if (refusal != null) {
             return requests.failed(requests.exception(refusal));
         }
-        Version needed = options.needs.apply(command).max(Version.EFFECTS);
+        Needs needed = options.needs.apply(command).withKey();
         byte[] data = new EffectEntry.Keyed(0, key, bytes).encode();
         return send(new KeyedProposeTask<>(data, needed, options.results), needed, data.length, timeout);
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            LeaderTask<T> proposal, Version needed, int bytes, Duration timeout) {
-        if (needed.isNone()) {
+            LeaderTask<T> proposal, Needs needed, int bytes, Duration timeout) {
+        if (needed.version().isNone()) {
             return requests.send(proposal, bytes, timeout);
         }
         long deadlineNanos = requests.deadline(timeout);
@@ -133,7 +133,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         PendingRequests.Request<T> pending = requests.newCommand(promise, bytes);
         if (pending.tryAdmit()) {
             gate.pass(
-                    needed,
+                    needed.version(),
                     deadlineNanos,
                     pending,
                     new Attempt<>(requests.route(), proposal, deadlineNanos, pending)::begin);
@@ -206,7 +206,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         if (refusal != null) {
             return requests.failed(requests.exception(refusal, window.mayBeUsed(window.next())));
         }
-        Version needed = options.needs.apply(command);
+        Needs needed = options.needs.apply(command);
         long deadlineNanos = requests.deadline(timeout);
         Promise<R> promise = requests.newPromise();
         PendingRequests.Request<R> pending = requests.newCommand(promise, bytes.length);
@@ -237,7 +237,11 @@ public final class CommandSender<C, R extends @Nullable Object> {
             }
         };
         LeaderTask<R> proposal = new SessionProposeTask<>(numbered.encode(), needed, options.results);
-        gate.pass(needed, deadlineNanos, reply, new Attempt<>(requests.route(), proposal, deadlineNanos, reply)::begin);
+        gate.pass(
+                needed.version(),
+                deadlineNanos,
+                reply,
+                new Attempt<>(requests.route(), proposal, deadlineNanos, reply)::begin);
         return promise;
     }
 }

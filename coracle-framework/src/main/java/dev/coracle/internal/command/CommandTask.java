@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -20,10 +20,10 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     /** The command in its envelope. */
     public final byte[] data;
 
-    final Version needed;
+    final Needs needed;
     final Codec<R> results;
 
-    CommandTask(byte[] data, Version needed, Codec<R> results) {
+    CommandTask(byte[] data, Needs needed, Codec<R> results) {
         this.needed = needed;
         this.data = data;
         this.results = results;

@@ -4,14 +4,14 @@ import dev.coracle.Codec;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command with a key. */
 public final class KeyedProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /** @param data an {@code EffectEntry.Keyed}, whose expiry the leader sets */
-    public KeyedProposeTask(byte[] data, Version needed, Codec<R> results) {
+    public KeyedProposeTask(byte[] data, Needs needed, Codec<R> results) {
         super(data, needed, results);
     }
 

@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /** For a command that needs no version. */
     public ProposeTask(byte[] data, Codec<R> results) {
-        this(data, Version.NONE, results);
+        this(data, Needs.USUAL, results);
     }
 
     /** @param data the command in its envelope */
-    public ProposeTask(byte[] data, Version needed, Codec<R> results) {
+    public ProposeTask(byte[] data, Needs needed, Codec<R> results) {
         super(data, needed, results);
     }
 

@@ -9,14 +9,14 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command and also returns its log index. */
-public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Version needed, Codec<R> results)
+public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Needs needed, Codec<R> results)
         implements LeaderTask<Applied<R>> {
     @Override
     public CallKind kind() {

@@ -4,14 +4,14 @@ import dev.coracle.Codec;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command of a client's session. */
 public final class SessionProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /** @param data the command in its envelope */
-    public SessionProposeTask(byte[] data, Version needed, Codec<R> results) {
+    public SessionProposeTask(byte[] data, Needs needed, Codec<R> results) {
         super(data, needed, results);
     }
 

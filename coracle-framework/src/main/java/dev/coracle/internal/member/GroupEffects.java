@@ -11,6 +11,7 @@ import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.effects.leader.EffectReport;
 import dev.coracle.internal.effects.leader.EffectThread;
+import dev.coracle.internal.effects.leader.KeyAccounting;
 import dev.coracle.internal.effects.leader.Limits;
 import dev.coracle.internal.effects.leader.MessageIntake;
 import dev.coracle.internal.effects.leader.MessageSender;
@@ -87,9 +88,11 @@ public final class GroupEffects implements AutoCloseable {
                 resources.timing.clock());
         intake = new MessageIntake<>(settings, state, beginPolicy, limits, pacer, report, proposals);
         control = new Control(state, report, proposals, work, identity.clusterId());
+        KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
         state.onChange(growthBytes -> {
             pacer.onGrowth(growthBytes);
             limits.account();
+            keyAccounting.wake();
             if (state.sizes().backlog() + state.sizes().timers() > 0) {
                 work.wake();
             }

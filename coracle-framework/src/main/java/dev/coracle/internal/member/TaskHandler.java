@@ -40,8 +40,8 @@ import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.request.WaitingReply;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.version.VersionGate;
@@ -121,35 +121,35 @@ final class TaskHandler<C, R extends @Nullable Object> {
         switch (CallKind.of(kind)) {
             case PROPOSE -> {
                 byte[] data = in.rest();
-                Version needed = check(data);
+                Needs needed = check(data);
                 perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
             }
             case PROPOSE_WITH_INDEX -> {
                 byte[] data = in.rest();
-                Version needed = check(data);
+                Needs needed = check(data);
                 perform(head, new ProposeWithIndexTask<>(data, needed, settings.results), needed, responder);
             }
             case PROPOSE_IN_SESSION -> {
                 byte[] data = in.rest();
-                Version needed = checkInTime(commandInSession(data), responder);
+                Needs needed = checkInTime(commandInSession(data), responder);
                 if (needed != null) {
                     perform(head, new SessionProposeTask<>(data, needed, settings.results), needed, responder);
                 }
             }
             case PROPOSE_WITH_KEY -> {
                 byte[] data = in.rest();
-                Version ofCommand = checkInTime(commandWithKey(data), responder);
+                Needs ofCommand = checkInTime(commandWithKey(data), responder);
                 if (ofCommand != null) {
-                    Version needed = ofCommand.max(Version.EFFECTS);
+                    Needs needed = ofCommand.withKey();
                     perform(head, new KeyedProposeTask<>(data, needed, settings.results), needed, responder);
                 }
             }
-            default -> perform(head, task(from, kind, in), Version.NONE, responder);
+            default -> perform(head, task(from, kind, in), Needs.USUAL, responder);
         }
     }
 
-    /** Checks that entry data from the network is a valid command, and returns the version that it needs. */
-    private Version check(byte[] data) throws MalformedException {
+    /** Checks that entry data from the network is a valid command, and returns what it needs. */
+    private Needs check(byte[] data) throws MalformedException {
         if (!(format.decode(data) instanceof Envelope.Command command)) {
             throw new MalformedException("command", "must be an application command");
         }
@@ -157,10 +157,10 @@ final class TaskHandler<C, R extends @Nullable Object> {
     }
 
     /** Checks a command that its sender repeats. Returns null if that took so long that the command has been refused meanwhile. */
-    private @Nullable Version checkInTime(byte[] command, Responder responder) {
+    private @Nullable Needs checkInTime(byte[] command, Responder responder) {
         SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
         route.overruns().enter(check);
-        Version needed;
+        Needs needed;
         boolean inTime;
         try {
             needed = ApplicationCode.check(command, commands, settings::checkCommand);
@@ -209,7 +209,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
     }
 
     private <T extends @Nullable Object> void perform(
-            TaskCodec.Head head, LeaderTask<T> task, Version needed, Responder responder) {
+            TaskCodec.Head head, LeaderTask<T> task, Needs needed, Responder responder) {
         long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
         Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder);
         TaskContext local = context.get();
@@ -220,7 +220,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
                 // Only the leader knows whether a query waits.
                 responder.waits();
             }
-            gate.pass(needed, deadlineNanos, reply, () -> {
+            gate.pass(needed.version(), deadlineNanos, reply, () -> {
                 long leader = node.leader();
                 var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
                         .thenAccept(answer -> responder.answer(
@@ -230,7 +230,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             // The caller mistook this node for the leader, and retries once it knows the right one.
             reply.failed(local.notLeader(node.leader()));
         } else {
-            gate.pass(needed, deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
+            gate.pass(needed.version(), deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
         }
     }
 

@@ -34,8 +34,8 @@ import dev.coracle.internal.membership.Ticket;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.Route;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.version.VersionGate;
@@ -177,7 +177,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
                     + settings.maxEntryBytes);
             return;
         }
-        Version needed;
+        Needs needed;
         try {
             // A command that members cannot apply must not enter the log.
             needed = ApplicationCode.check(command, settings.commands, settings::checkCommand);
@@ -191,7 +191,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         var outcome = Replies.<R>of(result -> answer.accept(""), failure -> answer.accept(failure.text()));
         LeaderTask<R> task = new ProposeTask<>(replica.format().wrap(command), settings.results);
         long deadlineNanos = deadlineNanos();
-        gate.pass(needed, deadlineNanos, outcome, new Attempt<>(route, task, deadlineNanos, outcome)::begin);
+        gate.pass(needed.version(), deadlineNanos, outcome, new Attempt<>(route, task, deadlineNanos, outcome)::begin);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -11,11 +11,11 @@ public interface CommandGate {
      * Runs {@code propose} with the reply for the proposal, or fails {@code reply} with a certain outcome.
      *
      * @param data the command in its envelope
-     * @param needed the version that the command needs, which the cluster requires already
+     * @param needed has a version that the cluster requires already
      */
     void pass(
             byte[] data,
-            Version needed,
+            Needs needed,
             long deadlineNanos,
             Reply<@Nullable Object> reply,
             Consumer<Reply<@Nullable Object>> propose);

@@ -7,7 +7,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Clock;
@@ -39,7 +39,7 @@ public record TaskContext(
     private static final String REPLICATING = "StateReplicate";
 
     /** Proposes a command in its envelope, if the {@link CommandGate} lets it pass. */
-    public void propose(byte[] data, Version needed, long deadlineNanos, Reply<@Nullable Object> reply) {
+    public void propose(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply) {
         commands.pass(data, needed, deadlineNanos, reply, admitted -> {
             long nowMillis = clock.timeMillis();
             node.propose(

@@ -5,6 +5,15 @@ import dev.coracle.node.transport.ByteBudget;
 
 /** What one group gets of the memory and the time that it shares with the other groups of its process. */
 public interface GroupBudgets {
+    /** The budgets for effects. They are separate, so that a full one takes no room from the others. */
+    enum EffectBudget {
+        BACKLOG,
+        TIMERS,
+        UNEXPIRED_KEYS,
+        /** Bounds the heap where expired keys stay until their group gets new ones. */
+        ALL_KEYS
+    }
+
     /** For a group that has its process to itself, so that only its own settings limit it. */
     GroupBudgets UNSHARED = new GroupBudgets() {
         @Override
@@ -16,7 +25,7 @@ public interface GroupBudgets {
         }
 
         @Override
-        public ByteBudget.Share openEffects() {
+        public ByteBudget.Share openEffects(EffectBudget budget) {
             return ByteBudget.Share.UNLIMITED;
         }
     };
@@ -28,5 +37,5 @@ public interface GroupBudgets {
     ByteBudget.Share openPending(long largestRequestBytes);
 
     /** Opens a share of the heap that pending effects and keys may take. */
-    ByteBudget.Share openEffects();
+    ByteBudget.Share openEffects(EffectBudget budget);
 }

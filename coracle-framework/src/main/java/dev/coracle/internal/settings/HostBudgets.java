@@ -1,8 +1,12 @@
 package dev.coracle.internal.settings;
 
+import dev.coracle.internal.settings.GroupBudgets.EffectBudget;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.SharedLimits;
 import dev.coracle.node.transport.ByteBudget;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /** The memory limits that the groups of a host share, and the phases of their ticks. Thread-safe. */
@@ -21,7 +25,7 @@ public final class HostBudgets {
     private final SharedLimits limits;
     private final ByteBudget pending;
     private final ByteBudget sessions;
-    private final ByteBudget effects;
+    private final Map<EffectBudget, ByteBudget> effects = new EnumMap<>(EffectBudget.class);
     private final long seed;
 
     /**
@@ -37,7 +41,10 @@ public final class HostBudgets {
         this.limits = new SharedLimits(heapBytes, pendingBytes);
         this.pending = new ByteBudget(pendingBytes);
         this.sessions = new ByteBudget(heapBytes == 0 ? MAX_SESSION_BYTES : Math.min(heapBytes / 8, MAX_SESSION_BYTES));
-        this.effects = new ByteBudget(heapBytes == 0 ? MAX_SESSION_BYTES : heapBytes / 4);
+        long effectBytes = heapBytes == 0 ? MAX_SESSION_BYTES : heapBytes / 4;
+        for (EffectBudget budget : EffectBudget.values()) {
+            effects.put(budget, new ByteBudget(budget == EffectBudget.ALL_KEYS ? effectBytes / 2 * 3 : effectBytes));
+        }
         this.seed = seed;
     }
 
@@ -62,8 +69,8 @@ public final class HostBudgets {
             }
 
             @Override
-            public ByteBudget.Share openEffects() {
-                return effects.open(0);
+            public ByteBudget.Share openEffects(EffectBudget budget) {
+                return Objects.requireNonNull(effects.get(budget)).open(0);
             }
         };
     }

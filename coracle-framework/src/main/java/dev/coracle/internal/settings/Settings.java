@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -165,6 +166,8 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** The limit on the pending events and messages, on the timers, and on the keys; 0 for a share of the heap. */
     public long maxEffectBytes;
 
+    public Predicate<? super C> addsNoEffects = command -> false;
+
     /** The number of replicas of a type; 0 for one on every host. */
     public int replicas;
 
@@ -284,18 +287,19 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 "must not be given with an ActiveStateMachine, which needs the native dialect");
     }
 
-    /** Runs the command check, and returns the version that the command needs. */
-    public Version checkCommand(C command) {
+    /** Runs the command check, and returns what the command needs. */
+    public Needs checkCommand(C command) {
         commandCheck.accept(command);
         return neededBy(command);
     }
 
-    public Version neededBy(C command) {
-        return Version.needed(
+    public Needs neededBy(C command) {
+        Version version = Version.needed(
                 command,
                 commands,
                 commandLevel == null ? 0 : commandLevel.applyAsInt(command),
                 commandVersion.applyAsInt(command));
+        return Needs.of(version, !addsNoEffects.test(command));
     }
 
     /** A shallow copy. */

@@ -19,7 +19,7 @@ import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.Promise;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.internal.version.VersionGate;
@@ -44,7 +44,7 @@ class AttemptTest {
                     Codec.utf8(),
                     Codec.int64(),
                     AttemptTest::check,
-                    command -> Version.NONE,
+                    command -> Needs.USUAL,
                     NativeFormat.INSTANCE,
                     () -> 1L,
                     100,

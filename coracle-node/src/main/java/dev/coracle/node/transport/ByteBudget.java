@@ -69,6 +69,10 @@ public final class ByteBudget {
         return Math.max(GUARANTEED_BYTES, (size - used + share.held) / 4);
     }
 
+    private synchronized long leftByOthers(Share share) {
+        return Math.max(0, size - used + share.held);
+    }
+
     private synchronized long room(Share share) {
         return Math.max(0, limit(share) - share.held + share.reserved);
     }
@@ -209,6 +213,11 @@ public final class ByteBudget {
         /** Returns how many bytes this share may hold at present, including those that it holds. */
         public long limit() {
             return budget == null ? Long.MAX_VALUE : budget.limit(this);
+        }
+
+        /** Returns the part of the whole budget that the other shares do not hold. */
+        public long leftByOthers() {
+            return budget == null ? Long.MAX_VALUE : budget.leftByOthers(this);
         }
 
         /** Returns how many more bytes this share may take at present. */

@@ -70,8 +70,8 @@ final class EffectBugs {
                     "a full group takes commands",
                     "EFFECTS_BOUNDED",
                     "internal/effects/leader/Admission.java",
-                    "Limits.Part full = fullFor(data);",
-                    "Limits.Part full = data.length > 0 ? null : fullFor(data);"),
+                    "Limits.Part full = fullFor(data, needed);",
+                    "Limits.Part full = data.length > 0 ? null : fullFor(data, needed);"),
             new Mutant(
                     "a full group takes no messages",
                     "EFFECTS_COMPLETE",

@@ -4,8 +4,8 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.request.CommandGate;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.NativeFormat;
@@ -53,7 +53,7 @@ public final class Admission implements CommandGate {
     @Override
     public void pass(
             byte[] data,
-            Version needed,
+            Needs needed,
             long deadlineNanos,
             Reply<@Nullable Object> reply,
             Consumer<Reply<@Nullable Object>> propose) {
@@ -64,13 +64,13 @@ public final class Admission implements CommandGate {
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
         } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
             propose.accept(reply);
-        } else if (hasRoom(data, reply)) {
+        } else if (hasRoom(data, needed, reply)) {
             beginPolicy.beforeCommand(
-                    needed,
+                    needed.version(),
                     deadlineNanos,
                     reply,
                     () -> pacer.submit(deadlineNanos, reply, turn -> {
-                        if (hasRoom(data, turn)) {
+                        if (hasRoom(data, needed, turn)) {
                             propose.accept(turn);
                         }
                     }));
@@ -78,8 +78,8 @@ public final class Admission implements CommandGate {
     }
 
     /** Fails the reply if there is none. */
-    private boolean hasRoom(byte[] data, Reply<?> reply) {
-        Limits.Part full = fullFor(data);
+    private boolean hasRoom(byte[] data, Needs needed, Reply<?> reply) {
+        Limits.Part full = fullFor(data, needed);
         if (full != null) {
             reply.failed(report.overloaded(full));
         }
@@ -87,8 +87,8 @@ public final class Admission implements CommandGate {
     }
 
     /** A repetition adds nothing, and must get its result. A new key may take the place of one that has expired. */
-    private Limits.@Nullable Part fullFor(byte[] data) {
-        Limits.Part full = limits.full();
+    private Limits.@Nullable Part fullFor(byte[] data, Needs needed) {
+        Limits.Part full = limits.full(needed.room());
         if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
             return full;
         }

@@ -3,6 +3,7 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.Heap;
 import dev.coracle.Usage;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.settings.GroupBudgets.EffectBudget;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.List;
@@ -18,21 +19,42 @@ public final class Limits implements AutoCloseable {
     /** What each part may always take on a host. It also spares small groups the lock of the host's budget. */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
+    private static final long STEP_BYTES = GUARANTEED_BYTES / 8;
     private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
+
+    /** A share of a host's budget that follows a size in steps. */
+    private static final class Charge {
+        final ByteBudget.Share share;
+        private long heldBytes;
+
+        Charge(Settings<?, ?, ?> settings, EffectBudget budget) {
+            share = settings.budgets.openEffects(budget);
+        }
+
+        void set(long bytes) {
+            long change = bytes - heldBytes;
+            if (Math.abs(change) >= STEP_BYTES) {
+                share.take(Math.max(0, change));
+                share.release(Math.max(0, -change));
+                heldBytes = bytes;
+            }
+        }
+    }
 
     /** One of the three. */
     final class Part {
         private final String name;
         private final ToLongFunction<EffectState.Sizes> size;
-        private final ByteBudget.Share share;
+        private final Charge charge;
+        private volatile boolean wasUsed;
 
-        /** What the share holds. Applier thread only. */
-        private long heldBytes;
+        /** The size that keeps all commands out; 0 unless this part is full, and a command has passed it since. */
+        private volatile long ceilingBytes;
 
-        private Part(String name, ToLongFunction<EffectState.Sizes> size, ByteBudget.Share share) {
+        private Part(String name, ToLongFunction<EffectState.Sizes> size, Charge charge) {
             this.name = name;
             this.size = size;
-            this.share = share;
+            this.charge = charge;
         }
 
         private long usedBytes() {
@@ -43,12 +65,37 @@ public final class Limits implements AutoCloseable {
             if (givenBytes > 0) {
                 return givenBytes;
             }
-            return share.isLimited() ? Math.max(GUARANTEED_BYTES, share.limit()) : heapBytes / 8;
+            return charge.share.isLimited()
+                    ? Math.max(GUARANTEED_BYTES, Math.min(charge.share.limit(), capBytes()))
+                    : heapBytes / 8;
+        }
+
+        private long capBytes() {
+            return equals(keys) ? allKeys.share.leftByOthers() : Long.MAX_VALUE;
         }
 
         boolean isFull() {
             long used = usedBytes();
             return (givenBytes > 0 || used >= GUARANTEED_BYTES) && used >= limitBytes();
+        }
+
+        /**
+         * A command that claims to need no room passes a full part, until that has grown by half its limit. So a false claim cannot
+         * fill the heap. The growth counts from the first such command, since a part may be far above a limit that has fallen.
+         */
+        private boolean keepsOut(boolean needsRoom) {
+            if (!isFull()) {
+                return false;
+            }
+            if (!needsRoom && ceilingBytes == 0) {
+                ceilingBytes = usedBytes() + limitBytes() / 2 + 1;
+            }
+            return needsRoom || isAtCeiling();
+        }
+
+        private boolean isAtCeiling() {
+            long ceiling = ceilingBytes;
+            return ceiling > 0 && usedBytes() >= ceiling;
         }
 
         /** 1 at the limit. */
@@ -61,19 +108,31 @@ public final class Limits implements AutoCloseable {
         }
 
         String describe() {
-            String limit = givenBytes == 0 && share.isLimited()
-                    ? "its share of the host's memory for effects, which shrinks as other groups use theirs and which "
-                            + setting + " replaces,"
-                    : setting;
-            return "its " + name + " take " + usedBytes() + " bytes, and " + limit + " is " + limitBytes();
+            return "its " + name + " take " + usedBytes() + " bytes, and " + describeLimit() + " is " + limitBytes()
+                    + (isAtCeiling()
+                            ? "; they have kept growing, so addsNoEffects is ignored: check that it is true only of commands that never emit, send or schedule"
+                            : "");
         }
 
-        private void account() {
-            long change = usedBytes() - heldBytes;
-            if (Math.abs(change) >= GUARANTEED_BYTES / 8) {
-                share.take(Math.max(0, change));
-                share.release(Math.max(0, -change));
-                heldBytes += change;
+        private String describeLimit() {
+            if (givenBytes > 0 || !charge.share.isLimited()) {
+                return setting;
+            }
+            return "its share of the host's memory for " + name + ", which "
+                    + (capBytes() < charge.share.limit()
+                            ? "the expired keys of other groups reduce until the cluster is switched to level 8"
+                            : "shrinks as other groups use theirs")
+                    + " and which " + setting + " replaces,";
+        }
+
+        private void account(long exemptBytes) {
+            long used = usedBytes();
+            charge.set(Math.max(0, used - exemptBytes));
+            if (!wasUsed && used > 0) {
+                wasUsed = true;
+            }
+            if (ceilingBytes > 0 && !isFull()) {
+                ceilingBytes = 0;
             }
         }
     }
@@ -85,28 +144,57 @@ public final class Limits implements AutoCloseable {
     private final long givenBytes;
     private final long heapBytes;
     private final String setting;
+    private final Charge allKeys;
+
+    /** Guarded by this, like the charges. */
+    private long expiredKeyBytes;
 
     public Limits(EffectState state, Settings<?, ?, ?> settings, Heap heap) {
         this.state = state;
         givenBytes = settings.maxEffectBytes;
         heapBytes = heap.maxBytes() > 0 ? heap.maxBytes() : UNKNOWN_HEAP_BYTES;
         setting = settings.name("maxEffectBytes");
-        backlog = new Part("pending events and messages", EffectState.Sizes::backlog, settings.budgets.openEffects());
-        timers = new Part("timers", EffectState.Sizes::timers, settings.budgets.openEffects());
-        keys = new Part("keys", EffectState.Sizes::keys, settings.budgets.openEffects());
+        backlog = new Part(
+                "pending events and messages", EffectState.Sizes::backlog, new Charge(settings, EffectBudget.BACKLOG));
+        timers = new Part("timers", EffectState.Sizes::timers, new Charge(settings, EffectBudget.TIMERS));
+        keys = new Part("keys", EffectState.Sizes::keys, new Charge(settings, EffectBudget.UNEXPIRED_KEYS));
+        allKeys = new Charge(settings, EffectBudget.ALL_KEYS);
     }
 
     /** Charges the host's budget. Called on the applier thread after each change. */
-    public void account() {
-        backlog.account();
-        timers.account();
-        keys.account();
+    public synchronized void account() {
+        backlog.account(0);
+        timers.account(0);
+        keys.account(expiredKeyBytes);
+        allKeys.set(keys.usedBytes());
     }
 
-    /** The part that keeps further commands out; null if there is room. */
+    /** Whether the keys are enough to count in a host's budget. */
+    boolean chargesKeys() {
+        return allKeys.share.isLimited() && keys.usedBytes() >= STEP_BYTES;
+    }
+
+    /** Gives the room of the expired keys to the other groups. */
+    void discountExpiredKeys(long nowMillis) {
+        long bytes = state.expiredKeyBytes(nowMillis);
+        synchronized (this) {
+            expiredKeyBytes = bytes;
+            account();
+        }
+    }
+
+    /** The part that keeps a command out; null if there is none. */
     @Nullable
-    Part full() {
-        return backlog.isFull() ? backlog : timers.isFull() ? timers : null;
+    Part full(boolean needsRoom) {
+        return backlog.keepsOut(needsRoom) ? backlog : timers.keepsOut(needsRoom) ? timers : null;
+    }
+
+    /** The lowest limit among the parts that the group has used. */
+    long lowestLimitBytes() {
+        long lowest = Math.min(
+                timers.wasUsed ? timers.limitBytes() : Long.MAX_VALUE,
+                keys.wasUsed ? keys.limitBytes() : Long.MAX_VALUE);
+        return backlog.wasUsed || lowest == Long.MAX_VALUE ? Math.min(lowest, backlog.limitBytes()) : lowest;
     }
 
     /** How full the group is for further commands: 1 at a limit. */
@@ -120,6 +208,6 @@ public final class Limits implements AutoCloseable {
 
     @Override
     public void close() {
-        Stream.of(backlog, timers, keys).forEach(part -> part.share.close());
+        Stream.of(backlog.charge, timers.charge, keys.charge, allKeys).forEach(charge -> charge.share.close());
     }
 }

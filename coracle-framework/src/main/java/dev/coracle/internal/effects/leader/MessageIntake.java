@@ -11,13 +11,16 @@ import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.Item;
 import dev.coracle.internal.effects.state.Message;
 import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -58,12 +61,12 @@ public final class MessageIntake<C> {
     void take(MessageBatch delivery, long deadlineNanos, Reply<Receipt> reply) {
         // What this member has applied is committed, even if it is a new leader that lags.
         Receipt known = state.receiptFor(delivery.sender());
-        Limits.Part full = fullFor(delivery);
+        Limits.Part full = fullFor(delivery, true);
         if (settings.group.isEmpty()) {
             reply.failed(Replies.refused("only the groups of a RaftHost take messages"));
         } else if (beginPolicy.hasIdentity() && !delivery.messages().get(0).id().isAfter(known.last())) {
             reply.done(known);
-        } else if (full != null) {
+        } else if (full != null && needsRoom(delivery.messages().get(0))) {
             reply.failed(report.overloaded(full));
         } else {
             try {
@@ -74,8 +77,17 @@ public final class MessageIntake<C> {
         }
     }
 
-    private Limits.@Nullable Part fullFor(MessageBatch delivery) {
-        Limits.Part full = limits.full();
+    private boolean needsRoom(Item item) {
+        try {
+            Message message = Message.decode(item.payload());
+            return message.isReturn() || check(message).room();
+        } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
+            return true; // Its return takes room.
+        }
+    }
+
+    private Limits.@Nullable Part fullFor(MessageBatch delivery, boolean needsRoom) {
+        Limits.Part full = limits.full(needsRoom);
         return full != null
                         && limits.fill() > delivery.fill()
                         && !delivery.senderName().equals(settings.group)
@@ -86,13 +98,18 @@ public final class MessageIntake<C> {
     private void checkAndPropose(MessageBatch delivery, long deadlineNanos, Reply<Receipt> reply)
             throws MalformedException {
         List<EffectEntry.Receive> entries = new ArrayList<>();
+        Set<EffectId> addingNothing = new HashSet<>();
         Version needed = Version.NONE;
         EffectId predecessor = delivery.predecessor();
         for (Item item : delivery.messages()) {
             Message message = Message.decode(item.payload());
             String refusal = "";
             try {
-                needed = needed.max(message.isReturn() ? Version.NONE : check(message));
+                Needs needs = message.isReturn() ? Needs.USUAL : check(message);
+                needed = needed.max(needs.version());
+                if (!needs.room()) {
+                    addingNothing.add(item.id());
+                }
             } catch (CommandRefusedException | IllegalArgumentException e) {
                 refusal = Message.shortened(String.valueOf(e.getMessage()));
                 refusal = refusal.isEmpty() ? "no reason is given" : refusal;
@@ -112,7 +129,7 @@ public final class MessageIntake<C> {
             entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
                 // No message counts after one that was left out.
                 Failure failure = collector.failure;
-                Limits.Part full = failure == null ? fullFor(delivery) : null;
+                Limits.Part full = failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
                 if (failure != null) {
                     turn.failed(failure);
                 } else if (full != null) {
@@ -124,7 +141,7 @@ public final class MessageIntake<C> {
         });
     }
 
-    private Version check(Message message) {
+    private Needs check(Message message) {
         if (!message.type().equals(settings.type)) {
             throw new CommandRefusedException("type: \"" + message.type() + "\" is not the type of \"" + settings.group
                     + "\", which is \"" + settings.type + "\"");

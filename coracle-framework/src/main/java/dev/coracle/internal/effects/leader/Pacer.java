@@ -84,7 +84,7 @@ public final class Pacer {
 
     /** How many entries may be in flight; at least 1. */
     synchronized long window() {
-        long limitBytes = limits.backlog.limitBytes();
+        long limitBytes = limits.lowestLimitBytes();
         long byGrowth = (long) (limitBytes / (PARTS_OF_LIMIT * Math.max(1, growthBytes)));
         long bySurprise = Math.max(MIN_WINDOW_OF_SMALL_ENTRIES, limitBytes / SURPRISE_BYTES);
         return Math.max(1, Math.min(Math.min(byGrowth, bySurprise), FIRST_WINDOW + applied));

@@ -173,6 +173,10 @@ public final class EffectState {
         return timers.countDue(nowMillis, limit);
     }
 
+    public synchronized long expiredKeyBytes(long nowMillis) {
+        return keys.bytesDue(nowMillis);
+    }
+
     /** Whether a key is kept, and has not expired. */
     public synchronized boolean hasKey(String name, long nowMillis) {
         Item key = keys.get(name);

@@ -1,5 +1,6 @@
 package dev.coracle.internal.effects.state;
 
+import dev.coracle.effects.EffectId;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,6 +39,11 @@ final class Schedule {
 
     private long bytes;
 
+    /** The last time given to {@link #bytesDue}, and the bytes of the items up to it. Not replicated. */
+    private long countedMillis = Long.MIN_VALUE;
+
+    private long countedBytes;
+
     int size() {
         return byName.size();
     }
@@ -68,6 +74,20 @@ final class Schedule {
         return count;
     }
 
+    /** Visits only the items between this call's time and the previous one's. */
+    long bytesDue(long nowMillis) {
+        for (Slot slot :
+                byTime.subSet(after(Math.min(countedMillis, nowMillis)), after(Math.max(countedMillis, nowMillis)))) {
+            countedBytes += nowMillis > countedMillis ? slot.item.bytes() : -slot.item.bytes();
+        }
+        countedMillis = nowMillis;
+        return countedBytes;
+    }
+
+    private static Slot after(long timeMillis) {
+        return new Slot(new Item(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
+    }
+
     /** Adds an item that is newer than all others. It replaces one of the same name. */
     void put(Item item) {
         remove(item.name());
@@ -76,6 +96,7 @@ final class Schedule {
         byName.put(item.name(), slot);
         byTime.add(slot);
         bytes += item.bytes();
+        countedBytes += item.timeMillis() <= countedMillis ? item.bytes() : 0;
     }
 
     /** Removes and returns the first item if its time has come. */
@@ -95,6 +116,7 @@ final class Schedule {
             byTime.remove(slot);
             inOrderOfIds.set(slot.place, null);
             bytes -= slot.item.bytes();
+            countedBytes -= slot.item.timeMillis() <= countedMillis ? slot.item.bytes() : 0;
             if (inOrderOfIds.size() > 2 * byName.size() + 16) {
                 closeGaps();
             }

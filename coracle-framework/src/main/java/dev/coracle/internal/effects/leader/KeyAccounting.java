@@ -1,0 +1,31 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.settings.Timing;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Updates a host's budget as a replica's keys expire, which happens without an entry. Runs on followers too. Thread-safe. */
+public final class KeyAccounting {
+    private final Limits limits;
+    private final EffectThread worker;
+    private final Timing timing;
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+
+    public KeyAccounting(Limits limits, EffectThread worker, Timing timing) {
+        this.limits = limits;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Called when the keys may have changed. */
+    public void wake() {
+        if (!scheduled.get() && limits.chargesKeys() && scheduled.compareAndSet(false, true)) {
+            worker.schedule(this::update, timing.electionNanos());
+        }
+    }
+
+    private void update() {
+        scheduled.set(false);
+        limits.discountExpiredKeys(timing.clock().timeMillis());
+        wake();
+    }
+}
