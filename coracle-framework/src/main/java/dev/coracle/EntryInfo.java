@@ -51,7 +51,8 @@ public final class EntryInfo {
     /**
      * The calendar's time on the leader when it took the command, to the millisecond; the same on every member. The time of a
      * later command may be earlier, as leaders have different clocks, and clocks are set: do not build a lock on it. Entries
-     * of older versions, and those of clusters of raft-rs's dialect, have no time.
+     * of older versions, and those of clusters of raft-rs's dialect, have no time. In a group with effects or keys, a leader whose
+     * calendar is far from the majority's gives the majority's time.
      */
     public Optional<Instant> time() {
         return timeMillis == NO_TIME ? Optional.empty() : Optional.of(Instant.ofEpochMilli(timeMillis));

@@ -259,5 +259,8 @@ public enum Invariant {
     SUCCESSORS_ARE_APART,
 
     /** A group that was created or restored at run time keeps what it has acknowledged, and each message arrives or is returned. */
-    CREATED_GROUPS_KEEP_ALL
+    CREATED_GROUPS_KEEP_ALL,
+
+    /** A leader whose calendar is far from the majority's gives no entry its time, and hands over. */
+    MAJORITY_TIME
 }

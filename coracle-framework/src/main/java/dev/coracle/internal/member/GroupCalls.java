@@ -11,6 +11,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.TaskCodec;
@@ -37,6 +38,7 @@ public final class GroupCalls {
     private final LocalStatus localStatus;
     private final SnapshotTaker snapshots;
     private final LocalDigest digest;
+    private final ClockCheck clocks;
     private final World.Worker worker;
     private final Timing timing;
 
@@ -48,6 +50,7 @@ public final class GroupCalls {
             LocalStatus localStatus,
             SnapshotTaker snapshots,
             LocalDigest digest,
+            ClockCheck clocks,
             World.Worker worker,
             Timing timing) {
         this.identity = identity;
@@ -57,6 +60,7 @@ public final class GroupCalls {
         this.localStatus = localStatus;
         this.snapshots = snapshots;
         this.digest = digest;
+        this.clocks = clocks;
         this.worker = worker;
         this.timing = timing;
     }
@@ -87,7 +91,7 @@ public final class GroupCalls {
             case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
             case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
             case MEMBERS -> members(responder);
-            case TIME -> responder.answer(ByteWriter.bytesOf(timing.clock().timeMillis()));
+            case TIME -> responder.answer(clocks.answer());
             case STATUS -> {
                 if (Receiver.accepts(in, node.id(), responder)) {
                     status(responder);

@@ -7,10 +7,12 @@ import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Admission;
 import dev.coracle.internal.effects.leader.BeginPolicy;
 import dev.coracle.internal.effects.leader.ClockCheck;
+import dev.coracle.internal.effects.leader.ClockHandover;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.effects.leader.EffectReport;
 import dev.coracle.internal.effects.leader.EffectThread;
+import dev.coracle.internal.effects.leader.EntryClock;
 import dev.coracle.internal.effects.leader.KeyAccounting;
 import dev.coracle.internal.effects.leader.Limits;
 import dev.coracle.internal.effects.leader.MessageIntake;
@@ -24,21 +26,25 @@ import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.version.VersionGate;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Assembles the leader's work on one group's effects. A group that uses none starts no thread for them. */
 public final class GroupEffects implements AutoCloseable {
     final Admission admission;
     final MessageIntake<?> intake;
     final EffectLoop work;
+    final ClockCheck clocks;
     private final EffectState state;
     private final Limits limits;
     private final EffectThread worker;
     private final EffectReport report;
-    private final ClockCheck clocks;
+
     private final Control control;
 
     GroupEffects(
@@ -48,9 +54,11 @@ public final class GroupEffects implements AutoCloseable {
             NodeSlot node,
             GroupContext context,
             MemberView view,
-            VersionGate gate) {
+            VersionGate gate,
+            Supplier<@Nullable TaskContext> tasks) {
         GroupIdentity identity = context.identity();
-        Proposals proposals = new Proposals(node, resources.timing);
+        EntryClock clock = new EntryClock(node, resources.timing, resources.timer);
+        Proposals proposals = new Proposals(node, resources.timing, clock);
         state = rules.state();
         limits = new Limits(state, settings, resources.threads.heap());
         // A host runs the workers of this name where the application cannot block them.
@@ -76,7 +84,14 @@ public final class GroupEffects implements AutoCloseable {
                 proposals,
                 worker);
         report = new EffectReport(state, limits, dispatcher, proposals, identity.clusterId());
-        clocks = new ClockCheck(state, proposals, view::members, context.caller(), worker);
+        clocks = new ClockCheck(
+                proposals,
+                view::members,
+                context.caller(),
+                resources.timer,
+                new ClockHandover(tasks, resources.log),
+                work::wake);
+        clock.checkBy(clocks::begin);
         admission = new Admission(
                 state,
                 beginPolicy,
@@ -85,7 +100,7 @@ public final class GroupEffects implements AutoCloseable {
                 report,
                 settings,
                 context.dialect().format(),
-                resources.timing.clock());
+                proposals);
         intake = new MessageIntake<>(settings, state, beginPolicy, limits, pacer, report, proposals);
         control = new Control(state, report, proposals, work, identity.clusterId());
         KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
@@ -93,6 +108,9 @@ public final class GroupEffects implements AutoCloseable {
             pacer.onGrowth(growthBytes);
             limits.account();
             keyAccounting.wake();
+            if (state.isUsed()) {
+                clock.use();
+            }
             if (state.sizes().backlog() + state.sizes().timers() > 0) {
                 work.wake();
             }

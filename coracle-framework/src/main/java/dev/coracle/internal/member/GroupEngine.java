@@ -149,7 +149,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout);
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
-        effects = new GroupEffects(settings, rules, resources, node, context, view, gate);
+        effects = new GroupEffects(settings, rules, resources, node, context, view, gate, this::taskContext);
         commands = newCommands();
         queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
         reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
@@ -188,7 +188,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 queries,
                 effects.intake,
                 effects.control());
-        calls = new GroupCalls(context.identity(), node, view, tasks, status, snapshots, digest, worker, timing);
+        calls = new GroupCalls(
+                context.identity(), node, view, tasks, status, snapshots, digest, effects.clocks, worker, timing);
         Sender sender = Sender.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
         queryRoute = new RemoteRoute(

@@ -2,24 +2,23 @@ package dev.coracle.internal.request;
 
 import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Decides on the leader whether a command from outside its group may enter the log. Thread-safe, and never blocks. */
 public interface CommandGate {
+    /** Logs an entry. */
+    interface Proposer {
+        void propose(byte[] data, long timeMillis, Reply<@Nullable Object> reply);
+    }
+
     /**
-     * Runs {@code propose} with the reply for the proposal, or fails {@code reply} with a certain outcome.
+     * Runs {@code propose} with the entry and its reply, or fails {@code reply} with a certain outcome.
      *
      * @param data the command in its envelope
      * @param needed has a version that the cluster requires already
      */
-    void pass(
-            byte[] data,
-            Needs needed,
-            long deadlineNanos,
-            Reply<@Nullable Object> reply,
-            Consumer<Reply<@Nullable Object>> propose);
+    void pass(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose);
 
-    /** The data of the entry for a command that is logged at a time. A key gets its expiry here. */
-    byte[] entryOf(byte[] data, long nowMillis);
+    /** Whether this member's calendar is far from the majority's, so that it would not stay the leader. */
+    boolean hasWrongClock();
 }

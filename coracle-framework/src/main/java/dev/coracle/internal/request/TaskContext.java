@@ -40,14 +40,13 @@ public record TaskContext(
 
     /** Proposes a command in its envelope, if the {@link CommandGate} lets it pass. */
     public void propose(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply) {
-        commands.pass(data, needed, deadlineNanos, reply, admitted -> {
-            long nowMillis = clock.timeMillis();
-            node.propose(
-                    commands.entryOf(data, nowMillis),
-                    replica.format().commandContext(nowMillis),
-                    deadlineNanos,
-                    admitted);
-        });
+        commands.pass(
+                data,
+                needed,
+                deadlineNanos,
+                reply,
+                (entry, timeMillis, admitted) ->
+                        node.propose(entry, replica.format().commandContext(timeMillis), deadlineNanos, admitted));
     }
 
     /**

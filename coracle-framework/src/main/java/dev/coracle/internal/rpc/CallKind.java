@@ -127,7 +127,7 @@ public enum CallKind {
     /** An operator's request about the effects. */
     EFFECTS(82, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Returns the receiver's calendar time in milliseconds. */
+    /** Returns the receiver's calendar time in milliseconds, and whether a majority has agreed with that calendar. */
     TIME(83, Role.MEMBER, Purpose.OPERATION),
 
     /** Returns a host's {@code HostProfile}. */

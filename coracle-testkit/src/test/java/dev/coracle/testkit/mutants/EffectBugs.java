@@ -67,6 +67,12 @@ final class EffectBugs {
                     "keys = read.keys;",
                     ""),
             new Mutant(
+                    "an outvoted leader uses its own clock",
+                    "MAJORITY_TIME",
+                    "internal/effects/leader/ClockCheck.java",
+                    "clock.onChecked(round.basis, result.correctionMillis());",
+                    "clock.onChecked(round.basis, 0);"),
+            new Mutant(
                     "a full group takes commands",
                     "EFFECTS_BOUNDED",
                     "internal/effects/leader/Admission.java",

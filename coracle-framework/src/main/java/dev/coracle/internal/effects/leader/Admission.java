@@ -12,7 +12,6 @@ import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps commands out of the log until effects have begun, and while the group's effects exceed a limit. */
@@ -22,7 +21,8 @@ public final class Admission implements CommandGate {
     private final Limits limits;
     private final Pacer pacer;
     private final EffectReport report;
-    private final Clock clock;
+    private final Clock calendar;
+    private final EntryClock clock;
     private final long keepKeysMillis;
     private final boolean isNative;
 
@@ -37,13 +37,14 @@ public final class Admission implements CommandGate {
             EffectReport report,
             Settings<?, ?, ?> settings,
             LogFormat format,
-            Clock clock) {
+            Proposals proposals) {
         this.state = state;
         this.beginPolicy = beginPolicy;
         this.limits = limits;
         this.pacer = pacer;
         this.report = report;
-        this.clock = clock;
+        calendar = proposals.timing().clock();
+        clock = proposals.clock();
         keepKeysMillis = settings.keepKeys.toMillis();
         isNative = format instanceof NativeFormat;
         maxProposalBytes =
@@ -51,19 +52,14 @@ public final class Admission implements CommandGate {
     }
 
     @Override
-    public void pass(
-            byte[] data,
-            Needs needed,
-            long deadlineNanos,
-            Reply<@Nullable Object> reply,
-            Consumer<Reply<@Nullable Object>> propose) {
+    public void pass(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose) {
         int bytes = data.length + Long.BYTES;
         if (bytes > maxProposalBytes) {
             reply.failed(Replies.failure(
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
         } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
-            propose.accept(reply);
+            propose.propose(data, calendar.timeMillis(), reply);
         } else if (hasRoom(data, needed, reply)) {
             beginPolicy.beforeCommand(
                     needed.version(),
@@ -71,7 +67,7 @@ public final class Admission implements CommandGate {
                     reply,
                     () -> pacer.submit(deadlineNanos, reply, turn -> {
                         if (hasRoom(data, needed, turn)) {
-                            propose.accept(turn);
+                            stamp(data, deadlineNanos, turn, propose);
                         }
                     }));
         }
@@ -92,15 +88,29 @@ public final class Admission implements CommandGate {
         if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
             return full;
         }
-        long nowMillis = clock.timeMillis();
+        long nowMillis = clock.estimateMillis();
         if (state.hasKey(EffectEntry.Keyed.nameIn(data), nowMillis)) {
             return null;
         }
         return full != null || state.counts().firstExpiryMillis() <= nowMillis ? full : limits.keys;
     }
 
+    private void stamp(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose) {
+        if (clock.isUsed() || hasKey(data)) {
+            clock.stamp(
+                    deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
+        } else {
+            // Until effects begin, the other members may be too old to tell their time.
+            propose.propose(data, calendar.timeMillis(), reply);
+        }
+    }
+
     @Override
-    public byte[] entryOf(byte[] data, long nowMillis) {
+    public boolean hasWrongClock() {
+        return clock.isOutvoted();
+    }
+
+    private byte[] entryOf(byte[] data, long nowMillis) {
         return hasKey(data) ? EffectEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
     }
 

@@ -4,93 +4,232 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.raft.RawNode;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Warns when another member's calendar differs from the leader's, since timers and keys follow that of whoever leads. It asks the
- * members only when somebody wants the status, so the warning appears in the next one. Thread-safe.
+ * Compares this member's calendar with those of the others, and gives the result to the {@link EntryClock}. Followers do so too, once
+ * for each leader, so that they can settle a later tie. Confined to the timer, but for {@link #answer} and {@link #warnings}.
  */
 public final class ClockCheck {
-    private static final long TOLERANCE_MILLIS = 1_000;
+    private static final long WARNING_MILLIS = 1_000;
+
+    /** The pause between the rounds of a follower in doubt, and of a leader whose status is watched. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final EffectState state;
+    /** One question to each member. */
+    private static final class Round {
+        final EntryClock.Basis basis;
+        final Map<Long, ClockVote.Answer> answers = new TreeMap<>();
+        boolean decided;
+
+        Round(EntryClock.Basis basis) {
+            this.basis = basis;
+        }
+    }
+
+    private final EntryClock clock;
     private final NodeSlot node;
+    private final Timing timing;
     private final Supplier<List<Member>> members;
     private final Caller caller;
-    private final Timing timing;
-    private final EffectThread worker;
-    private final AtomicLong dueNanos;
+    private final RequestTimer timer;
+    private final ClockHandover handover;
+    private final Runnable onChecked;
 
-    /** By how much each member is ahead at least; negative if it is behind. */
+    /** By how much each member is ahead at least, if that is worth a warning; negative if it is behind. */
     private final Map<Long, Long> differences = new ConcurrentSkipListMap<>();
 
+    private @Nullable Round latest;
+    private volatile ClockVote vote = new ClockVote(false, 0, List.of());
+
+    /** That of the last round in which a majority has agreed with this member. */
+    private volatile EntryClock.@Nullable Basis confirmed;
+
+    private volatile boolean statusIsWanted;
+
     public ClockCheck(
-            EffectState state,
             Proposals proposals,
             Supplier<List<Member>> members,
             Caller caller,
-            EffectThread worker) {
-        this.state = state;
+            RequestTimer timer,
+            ClockHandover handover,
+            Runnable onChecked) {
+        this.clock = proposals.clock();
         this.node = proposals.node();
+        this.timing = proposals.timing();
         this.members = members;
         this.caller = caller;
-        this.timing = proposals.timing();
-        this.worker = worker;
-        dueNanos = new AtomicLong(timing.nanoTime());
+        this.timer = timer;
+        this.handover = handover;
+        this.onChecked = onChecked;
+    }
+
+    /** The reply to {@link CallKind#TIME}. */
+    public byte[] answer() {
+        long nowMillis = timing.clock().timeMillis();
+        return new ByteWriter().int64(nowMillis).bool(wasConfirmed(nowMillis)).toByteArray();
+    }
+
+    private boolean wasConfirmed(long nowMillis) {
+        EntryClock.Basis basis = confirmed;
+        return basis != null && Math.abs(nowMillis - clock.calendarMillisBy(basis)) <= ClockVote.FAR_MILLIS;
     }
 
     public List<String> warnings() {
-        if (!state.isUsed() || node.leader() != node.id()) {
-            return List.of();
+        statusIsWanted = true;
+        ClockVote last = vote;
+        if (last.isOutvoted()) {
+            return List.of("its clock is " + describe(-last.correctionMillis())
+                    + " the majority's; until it is synchronized, this member avoids leading and uses their time");
         }
-        long due = dueNanos.get();
-        long nowNanos = timing.nanoTime();
-        if (nowNanos - due >= 0 && dueNanos.compareAndSet(due, nowNanos + PAUSE_NANOS)) {
-            worker.schedule(this::askAll, 0);
-        }
-        return differences.entrySet().stream()
-                .map(member -> "the clock of " + Ids.nameOf(member.getKey()) + " is "
-                        + Math.abs(member.getValue()) / 1000 + " s "
-                        + (member.getValue() > 0 ? "ahead of" : "behind")
-                        + " the leader's; synchronize them, or timers and keys will be early or late")
-                .toList();
+        return node.leader() != node.id()
+                ? List.of()
+                : differences.entrySet().stream()
+                        .map(member ->
+                                "the clock of " + Ids.nameOf(member.getKey()) + " is " + describe(member.getValue())
+                                        + " the leader's; synchronize them, or timers and keys will be early or late")
+                        .toList();
     }
 
-    private void askAll() {
-        List<Member> others = members.get().stream()
-                .filter(member -> member.id() != node.id())
-                .toList();
-        differences.keySet().retainAll(others.stream().map(Member::id).toList());
-        others.forEach(this::ask);
+    static String describe(long aheadMillis) {
+        return Math.abs(aheadMillis) / 1000 + " s " + (aheadMillis > 0 ? "ahead of" : "behind");
     }
 
-    private void ask(Member member) {
-        long sentMillis = timing.clock().timeMillis();
-        var unused = Calls.send(caller, 0, member.address(), CallKind.TIME, new byte[0], GroupContacts.TIMEOUT)
-                .thenApply(Calls.decoding(member.address(), reply -> new ByteReader(reply).int64("time")))
-                .whenComplete((theirs, failure) -> {
-                    // The member has read its clock at some moment between the call and the reply.
-                    long difference = failure != null
-                            ? 0
-                            : Math.min(0, theirs - sentMillis)
-                                    + Math.max(0, theirs - timing.clock().timeMillis());
-                    if (Math.abs(difference) > TOLERANCE_MILLIS) {
-                        differences.put(member.id(), difference);
-                    } else {
-                        differences.remove(member.id());
+    /** Begins a round, unless one is under way or there is no leader. */
+    public void begin() {
+        EntryClock.Basis basis = clock.basis();
+        if (basis.lead().leader() == RawNode.NONE || (latest != null && !latest.decided && clock.holds(latest.basis))) {
+            return;
+        }
+        if (latest == null) {
+            later(this::poll, timing.electionNanos());
+        }
+        Round round = new Round(basis);
+        latest = round;
+        statusIsWanted = false;
+        round.answers.put(node.id(), new ClockVote.Answer(node.id(), 0, wasConfirmed(clock.calendarMillisBy(basis))));
+        later(() -> askMissing(round, timing.tickNanos()), 0);
+    }
+
+    private void poll() {
+        EntryClock.Basis basis = Objects.requireNonNull(latest).basis;
+        if (!clock.holds(basis) || timing.nanoTime() - basis.nanos() >= pauseNanos(latest)) {
+            begin();
+        }
+        handover.advance(vote);
+        later(this::poll, timing.electionNanos());
+    }
+
+    private long pauseNanos(Round last) {
+        if (node.leader() != node.id()) {
+            return vote.confirmed() ? Long.MAX_VALUE : PAUSE_NANOS;
+        }
+        if (!vote.confirmed()) {
+            return last.answers.size() > 1 ? 0 : PAUSE_NANOS;
+        }
+        return statusIsWanted ? PAUSE_NANOS : EntryClock.MAX_AGE_NANOS / 2;
+    }
+
+    private void askMissing(Round round, long delayNanos) {
+        if (round.decided || !round.equals(latest)) {
+            return;
+        }
+        if (!clock.holds(round.basis)) {
+            round.decided = true;
+            begin();
+            return;
+        }
+        List<Member> all = members.get();
+        differences.keySet().retainAll(all.stream().map(Member::id).toList());
+        all.stream().filter(member -> !round.answers.containsKey(member.id())).forEach(member -> ask(round, member));
+        later(() -> askMissing(round, Math.min(2 * delayNanos, timing.electionNanos())), delayNanos);
+        count(round);
+    }
+
+    private void ask(Round round, Member member) {
+        long sentMillis = clock.calendarMillisBy(round.basis);
+        Duration timeout = GroupContacts.TIMEOUT.plusNanos(timing.electionNanos());
+        var unused = Calls.send(caller, 0, member.address(), CallKind.TIME, new byte[0], timeout)
+                .thenApply(Calls.decoding(member.address(), reply -> read(round, member.id(), sentMillis, reply)))
+                .whenComplete((answer, failure) -> later(() -> onAnswer(round, member.id(), answer), 0));
+    }
+
+    private ClockVote.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
+        ByteReader in = new ByteReader(reply);
+        long theirs = in.int64("time");
+        // Members of level 7 send only the time.
+        boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
+        // The member has read its clock at some moment between the call and the reply.
+        long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));
+        return new ClockVote.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
+    }
+
+    private void onAnswer(Round round, long id, ClockVote.@Nullable Answer answer) {
+        if (!round.equals(latest)) {
+            return;
+        }
+        if (answer != null && Math.abs(answer.aheadMillis()) > WARNING_MILLIS) {
+            differences.put(id, answer.aheadMillis());
+        } else {
+            differences.remove(id);
+        }
+        if (answer != null && !round.decided) {
+            round.answers.put(id, answer);
+            count(round);
+        }
+    }
+
+    /** Waits for silent voters for an election timeout. A calendar that was never confirmed always waits for a majority. */
+    private void count(Round round) {
+        List<Long> voters = members.get().stream()
+                .filter(member -> member.role() != Member.Role.LEARNER)
+                .map(Member::id)
+                .toList();
+        List<ClockVote.Answer> answers = round.answers.values().stream()
+                .filter(answer -> voters.contains(answer.id()))
+                .toList();
+        ClockVote result = ClockVote.of(answers, voters.size());
+        boolean unchanged = wasConfirmed(clock.calendarMillisBy(round.basis));
+        boolean overdue = timing.nanoTime() - round.basis.nanos() >= timing.electionNanos();
+        if (result.confirmed()
+                || answers.size() == voters.size()
+                || (overdue && (unchanged || answers.size() > voters.size() / 2))) {
+            round.decided = true;
+            vote = result;
+            if (result.confirmed()) {
+                confirmed = round.basis;
+            } else if (result.isOutvoted() && unchanged) {
+                confirmed = null;
+            }
+            clock.onChecked(round.basis, result.correctionMillis());
+            onChecked.run();
+        }
+    }
+
+    private void later(Runnable task, long delayNanos) {
+        timer.schedule(
+                () -> {
+                    if (!node.hasStopped()) {
+                        task.run();
                     }
-                });
+                },
+                delayNanos);
     }
 }

@@ -39,6 +39,7 @@ public final class EffectLoop {
     }
 
     public void onLeader(long leader, long term) {
+        proposals.clock().onLeader(leader, term);
         leadingTerm = leader == proposals.node().id() ? term : 0;
         wake();
     }
@@ -65,7 +66,7 @@ public final class EffectLoop {
                     done -> endActivation(proposals.timing().tickNanos()),
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
-        if (beginPolicy.hasIdentity()) {
+        if (beginPolicy.hasIdentity() && proposals.clock().isChecked()) {
             addresses.sweep(again);
             dispatcher.advance(again);
             timers.advance(again);

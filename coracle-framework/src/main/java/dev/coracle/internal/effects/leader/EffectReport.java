@@ -63,7 +63,7 @@ public final class EffectReport {
     }
 
     private Duration since(long timeMillis) {
-        long nowMillis = proposals.nowMillis();
+        long nowMillis = proposals.clock().estimateMillis();
         return timeMillis >= nowMillis ? Duration.ZERO : Duration.ofMillis(nowMillis - timeMillis);
     }
 

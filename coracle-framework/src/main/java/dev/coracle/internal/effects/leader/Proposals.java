@@ -9,9 +9,9 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** A group's node, as the leader's work on effects uses it. Requests fail unless this member leads. Thread-safe. */
-public record Proposals(NodeSlot node, Timing timing) {
+public record Proposals(NodeSlot node, Timing timing, EntryClock clock) {
     long nowMillis() {
-        return timing.clock().timeMillis();
+        return clock.nowMillis();
     }
 
     void propose(EffectEntry entry, Reply<@Nullable Object> reply) {
@@ -23,7 +23,11 @@ public record Proposals(NodeSlot node, Timing timing) {
         if (running == null) {
             reply.failed(node.notRunning());
         } else {
-            running.propose(entry.encode(), NativeFormat.INSTANCE.commandContext(nowMillis()), deadlineNanos, reply);
+            clock.stamp(
+                    deadlineNanos,
+                    reply,
+                    timeMillis -> running.propose(
+                            entry.encode(), NativeFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
         }
     }
 

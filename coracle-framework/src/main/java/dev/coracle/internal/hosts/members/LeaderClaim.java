@@ -108,6 +108,11 @@ final class LeaderClaim {
             busy = false;
             return;
         }
+        if (local.commands().hasWrongClock()) {
+            // It would hand over again, so the claim waits until the clock is right.
+            end(local, settledOrder, 0);
+            return;
+        }
         Reply<Boolean> reply = Replies.of(
                 moved -> worker.execute(() -> end(local, settledOrder, moved ? MAX_DECLINES : 1)),
                 failure -> worker.execute(() -> end(local, settledOrder, 0)));

@@ -11,6 +11,7 @@ import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** The system that gets the events of all groups. While faults last, its publishers throw, fail and are late. */
 public final class Receiver {
@@ -36,6 +38,7 @@ public final class Receiver {
     private boolean faulty;
     private boolean down;
     private boolean held;
+    private Predicate<Instant> isRightTime = time -> true;
 
     public Receiver(Processes processes, SplittableRandom random) {
         this.processes = processes;
@@ -54,6 +57,11 @@ public final class Receiver {
     /** Called when a restored cluster is about to start, with true, and before its publishers are released. */
     public void setHeld(boolean value) {
         held = value;
+    }
+
+    /** Sets the times that the events' entries may have. */
+    public void expectTimes(Predicate<Instant> value) {
+        isRightTime = value;
     }
 
     /** Called when the groups continue from an older state. */
@@ -96,6 +104,9 @@ public final class Receiver {
     }
 
     private void take(Event<Tally.Emitted> event) {
+        if (!isRightTime.test(event.time())) {
+            processes.violated(Invariant.MAJORITY_TIME, event + " has the time of a wrong clock");
+        }
         Stream stream = bySource.computeIfAbsent(event.source(), source -> new Stream());
         byGroup.put(event.group(), stream);
         Map.Entry<EffectId, Tally.Emitted> last = stream.events.lastEntry();

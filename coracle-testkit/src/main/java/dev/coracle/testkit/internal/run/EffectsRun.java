@@ -189,6 +189,11 @@ public final class EffectsRun implements SeedRun {
             moves.awaitRest();
         }
         settle();
+        if (skewsCalendars) {
+            new WrongClockTrial(shape, load, receiver)
+                    .run(random.split(), () -> runLoad(Duration.ofMillis(200), false));
+            settle();
+        }
         if (isTight) {
             fillAndEmpty();
         }
@@ -199,13 +204,17 @@ public final class EffectsRun implements SeedRun {
     }
 
     private void runLoad(Duration time) {
+        runLoad(time, skewsCalendars);
+    }
+
+    private void runLoad(Duration time, boolean skews) {
         Duration end = processes.time().plus(time);
         while (processes.time().compareTo(end) < 0 || nemesis.isInTrial()) {
             processes.run(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)));
             SplittableRandom draws = random.split();
             if (plan.hasOperation(operations++)) {
                 load.act(draws);
-                if (skewsCalendars && draws.nextInt(30) == 0) {
+                if (skews && draws.nextInt(30) == 0) {
                     processes
                             .host(draws.nextInt(processes.hosts()))
                             .setCalendar(draws.nextLong(-MAX_SKEW_MILLIS, MAX_SKEW_MILLIS));
@@ -220,7 +229,7 @@ public final class EffectsRun implements SeedRun {
         steps.recover(untilNanos);
         shape.discardClients();
         steps.awaitCalls(untilNanos + WorkloadRun.MAX_RUN_TIME.toNanos());
-        // A leader that sleeps does not notice at once that its calendar was set forward.
+
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT).plusMinutes(1);
         for (List<String> pending = pending(); !pending.isEmpty(); pending = pending()) {
             RunSteps.require(

@@ -1,0 +1,60 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Member;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import dev.coracle.testkit.internal.effects.Order;
+import dev.coracle.testkit.internal.effects.Receiver;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Sets the calendar of a leader, or of the next one, a year off. The cluster must be healthy, so that a majority can outvote it. */
+record WrongClockTrial(EffectsShape shape, EffectsLoad load, Receiver receiver) {
+    private static final Duration ERROR = Duration.ofDays(365);
+
+    /** @param meanwhile lets the load go on for a while */
+    void run(SplittableRandom random, Runnable meanwhile) {
+        RaftGroup<Order, Long> group = shape.groups().get(0);
+        if (shape.groups().stream().anyMatch(each -> votersOf(each).size() < 3)) {
+            return;
+        }
+        Processes processes = group.processes();
+        List<Integer> voters = votersOf(group);
+        int victim = voters.get(random.nextInt(voters.size()));
+        for (int host = 0; host < processes.hosts(); host++) {
+            processes.host(host).setCalendar(0);
+        }
+        Instant now = Instant.ofEpochMilli(processes.host(victim).clock().timeMillis());
+        receiver.expectTimes(time -> Duration.between(now, time).abs().compareTo(ERROR.dividedBy(2)) < 0);
+        meanwhile.run();
+
+        processes.note("the calendar of " + processes.address(victim) + " is set a year off");
+        processes.host(victim).setCalendar(random.nextBoolean() ? ERROR.toMillis() : -ERROR.toMillis());
+        if (group.leader() != victim
+                && group.onMember(victim, "Raft.transferLeadership/1", raft -> raft.transferLeadership(raft.id()))) {
+            processes.runUntil(() -> group.leader() == victim, Timing.REQUEST_TIMEOUT);
+        }
+        var unused = load.propose(victim, 0, new Order(Order.Kind.EVENT, 0, 0, 0, 0));
+        meanwhile.run();
+        RunSteps.require(
+                Invariant.MAJORITY_TIME,
+                processes.runUntil(() -> group.leader() >= 0 && group.leader() != victim, Timing.RECOVERY_LIMIT),
+                "a leader with a wrong clock does not hand over: " + shape.cluster());
+        processes.host(victim).setCalendar(0);
+    }
+
+    /** The hosts of the voters that run. */
+    private static List<Integer> votersOf(RaftGroup<Order, Long> group) {
+        return group.leader() < 0
+                ? List.of()
+                : group.members(group.leader()).stream()
+                        .filter(member -> member.role() != Member.Role.LEARNER)
+                        .map(member -> group.hostOf(member.id()))
+                        .filter(host -> host >= 0 && group.member(host) != null)
+                        .toList();
+    }
+}
