@@ -81,7 +81,7 @@ public final class RaftHost implements AutoCloseable {
         return (RaftClient<C, R>) slot.client(() -> {
             LocalClient client = host.replicas().newClient(slot, type.settings());
             return new RaftClient<>(
-                    type.settings(),
+                    type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
                     client.requests(),
                     client.gate(),
                     client::nonce,

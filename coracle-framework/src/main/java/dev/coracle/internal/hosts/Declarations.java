@@ -79,6 +79,17 @@ public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types
         return null;
     }
 
+    /** The type with which this host runs a group; {@code given} if it has none of that name. */
+    public TypeSettings<?, ?, ?> typeOf(String group, TypeSettings<?, ?, ?> given) {
+        Declared declared = named(GroupNames.setOf(group));
+        return declared != null
+                ? declared.type()
+                : types.stream()
+                        .filter(type -> type.name().equals(given.name()))
+                        .findFirst()
+                        .orElse(given);
+    }
+
     /** Lists the names for an error, such as {@code [orders, carts/0 to carts/63]}. */
     @Override
     public String toString() {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,14 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
         boolean ownApplier) {
     /** A replica's machine, and the service that it belongs to with that service's check of commands. */
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
+
+    /** For a host's own client. Its commands may reach the leader without being decoded, so the declared type must speak here. */
+    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
+    public TypeSettings<C, R, S> withAddsNoEffectsOf(TypeSettings<?, ?, ?> declared) {
+        Settings<C, R, S> copy = template.copy();
+        copy.addsNoEffects = (Predicate<? super C>) declared.template.addsNoEffects;
+        return new TypeSettings<>(name, parts, isService, copy, listeners, ownApplier);
+    }
 
     /** Creates the machine and the listeners of a replica. Runs the application's code. */
     public Settings<C, R, S> newReplica(String group, Settings<?, ?, ?> host, World world) {
