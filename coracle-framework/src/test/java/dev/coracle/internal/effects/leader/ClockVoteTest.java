@@ -15,7 +15,7 @@ class ClockVoteTest {
             int voters = random.nextInt(1, 8);
             long[] clocks = random.longs(random.nextInt(voters / 2, voters) + 1, 0, 30_000)
                     .toArray();
-            int confirmed = random.nextInt() & random.nextInt();
+            int confirmed = random.nextBoolean() ? 0 : random.nextInt();
             ClockVote vote = voteOf(0, clocks, confirmed, voters);
 
             assertThat(vote.successors().isEmpty()).as("seed %d", seed).isNotEqualTo(vote.isOutvoted());
