@@ -93,6 +93,11 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return type.name();
     }
 
+    /** Creates an empty machine for a group, which no host runs. For tests. */
+    public S newMachine(String group) {
+        return type.parts().apply(group, World.real()).machine();
+    }
+
     /** The group or the set of shards of this type that has a name, as a recipient of messages. Call it after {@link #commandVersion}. */
     public Recipient<C> recipient(String name) {
         return new Recipient<>(name, name(), type.template().commands, type.template().commandVersion, -1);

@@ -175,7 +175,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     /**
      * Asserts that the snapshot after each of these commands is complete, is not affected by later commands, and replaces
      * the state of the machine that restores it. Uses new machines, and leaves the cluster as it is. Of a {@link
-     * DiskStateMachine} it checks the checkpoints.
+     * DiskStateMachine} it checks the checkpoints. Effects are discarded, so no timer fires.
      *
      * @param state returns a machine's whole state, as a value with {@code equals}; it need not be a copy
      * @param script a few commands that add, change and remove every part of the state; the n-th is applied with index n,

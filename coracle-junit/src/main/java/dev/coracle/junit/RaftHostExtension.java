@@ -1,5 +1,6 @@
 package dev.coracle.junit;
 
+import dev.coracle.Codec;
 import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
 import dev.coracle.PlacementStatus;
@@ -7,6 +8,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.StateMachine;
 import dev.coracle.node.text.Phrase;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +22,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -188,6 +192,17 @@ public final class RaftHostExtension
                     "host " + stopped.id() + " must be one that this extension has stopped; call stop first");
         }
         return start(directory, builder -> builder.raftAddress(stopped.raftAddress()));
+    }
+
+    /**
+     * Checks the snapshots of a type's machines, as {@link RaftClusterExtension#assertSnapshots}. It needs no hosts.
+     *
+     * @param group the name for which the type creates the machines
+     */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void assertSnapshots(
+            String group, GroupType<C, R, S> type, Function<? super S, ?> state, List<? extends C> script) {
+        Codec<C> commands = type.recipient(type.name()).commands();
+        new SnapshotCheck<C, R, S>(() -> type.newMachine(group), commands, state, script).run();
     }
 
     private RaftHost start(Path directory, Consumer<RaftHostBuilder> mode) throws Exception {

@@ -5,6 +5,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
+import dev.coracle.effects.ActiveStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -173,8 +174,11 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
 
     private void apply(S machine, int position) {
         long index = position + 1L;
+        EntryInfo entry = EntryInfo.of(index, Instant.ofEpochSecond(index));
         try {
-            machine.apply(codec.decode(commands.get(position)), EntryInfo.of(index, Instant.ofEpochSecond(index)));
+            machine.apply(
+                    codec.decode(commands.get(position)),
+                    machine instanceof ActiveStateMachine ? entry.withEffects(new DiscardedEffects<C>(entry)) : entry);
         } catch (CommandRefusedException e) {
             // A refusal is an ordinary outcome.
         }

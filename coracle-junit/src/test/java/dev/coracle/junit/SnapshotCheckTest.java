@@ -1,12 +1,15 @@
 package dev.coracle.junit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.GroupType;
 import dev.coracle.StateMachine;
 import dev.coracle.ValueStateMachine;
+import dev.coracle.effects.ActiveValueStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStreamWriter;
@@ -82,6 +85,30 @@ class SnapshotCheckTest {
                         Codec.int64(),
                         Codec.int64())
                 .assertSnapshots(ValueStateMachine::value, List.of(40L, 2L, -7L));
+    }
+
+    @Test
+    void aMachineWithEffectsGetsTheIndexAndTheTimeOfEachCommand() {
+        RaftClusterExtension.of(
+                        () -> new ActiveValueStateMachine<Long, Long, Long>(
+                                0L, Codec.int64(), (sum, number, effects) -> {
+                                    assertThat(effects.entry().index()).isEqualTo(number);
+                                    assertThat(effects.now().getEpochSecond()).isEqualTo(number);
+                                    effects.schedule("again", effects.now(), number);
+                                    return new ValueStateMachine.Next<>(sum + number, sum);
+                                }),
+                        Codec.int64(),
+                        Codec.int64())
+                .assertSnapshots(ValueStateMachine::value, List.of(1L, 2L, 3L));
+    }
+
+    @Test
+    void theMachinesOfAGroupTypeAreChecked() {
+        GroupType<String, Long, Tickets> type = GroupType.of("tickets", Tickets::new, Codec.utf8(), Codec.int64());
+        RaftHostExtension.assertSnapshots("tickets/0", type, machine -> machine.tickets, List.of("ada"));
+        assertThatThrownBy(() ->
+                        RaftHostExtension.assertSnapshots("nopin", type, machine -> machine.tickets, List.of("ada")))
+                .hasMessageContaining("is not pinned");
     }
 
     @ParameterizedTest

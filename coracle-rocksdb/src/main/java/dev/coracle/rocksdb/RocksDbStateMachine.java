@@ -2,6 +2,8 @@ package dev.coracle.rocksdb;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
 import dev.coracle.node.StorageException;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -27,6 +29,8 @@ import org.slf4j.LoggerFactory;
  * {@link #write} and {@link #scan}. These throw an {@link UncheckedIOException} if the disk fails, which {@code apply} must let
  * pass, and an {@link IllegalStateException} while the machine is closed. After a write or a command has met such a failure,
  * they all throw it until the machine is opened again, since the state may lack a change that other members have.
+ *
+ * <p>A subclass whose commands have effects also implements {@link ActiveStateMachine}.
  *
  * <p>All machines of a process share 96 MiB outside the heap, of which write buffers take about 40. There is only the default
  * column family; keep kinds of data apart by prefixes of their keys. A database with further families gets no checkpoint and
@@ -109,7 +113,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * {@inheritDoc} If the database fails meanwhile, this method throws that failure, whatever {@link #apply(Object)} has caught.
+     * {@inheritDoc} If the database fails meanwhile, this method throws that failure, whatever the subclass has caught.
      * An override has no such guard, and must let an {@link UncheckedIOException} pass.
      */
     @Override
@@ -117,7 +121,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         applying = Thread.currentThread();
         R result;
         try {
-            result = apply(command);
+            result = applyWithAnyEffects(command, entry);
         } catch (RuntimeException e) {
             requireUnbroken();
             throw e;
@@ -126,6 +130,15 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
         requireUnbroken();
         return result;
+    }
+
+    /** Does the work of the default method of {@link ActiveStateMachine}, which this class's method overrides. */
+    @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
+    private R applyWithAnyEffects(C command, EntryInfo entry) {
+        return this instanceof ActiveStateMachine && entry.effects().isPresent()
+                ? ((ActiveStateMachine<C, R>) this)
+                        .apply(command, (Effects<C>) entry.effects().get())
+                : apply(command);
     }
 
     /** The value at a key, or null. */

@@ -1,0 +1,32 @@
+package dev.coracle.junit;
+
+import dev.coracle.EntryInfo;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Recipient;
+import dev.coracle.effects.Topic;
+import java.time.Instant;
+
+/** The effects of one command in a {@link SnapshotCheck}. They are no part of the machine's own snapshot. */
+record DiscardedEffects<C>(EntryInfo entry) implements Effects<C> {
+    @Override
+    public boolean areActive() {
+        return true;
+    }
+
+    @Override
+    public <T> void emit(Topic<T> topic, T event) {}
+
+    @Override
+    public void schedule(String name, Instant time, C command) {}
+
+    @Override
+    public void cancel(String name) {}
+
+    @Override
+    public <T> void send(Recipient<T> recipient, T command) {}
+
+    @Override
+    public long backlog(Recipient<?> recipient) {
+        return 0;
+    }
+}
