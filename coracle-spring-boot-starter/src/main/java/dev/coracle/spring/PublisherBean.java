@@ -10,6 +10,8 @@ import java.util.concurrent.CompletionStage;
  * A bean that publishes the events of a topic, for the application's member or for all groups of its host. It must not depend on
  * the {@code Raft} or the {@code RaftHost}, which are created after it.
  *
+ * <p>It is called only from the end of the context's refresh until the context begins to close.
+ *
  * @param <T> the type of the topic
  */
 public interface PublisherBean<T> extends Publisher<T> {

@@ -16,6 +16,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
@@ -30,6 +31,7 @@ import org.springframework.core.env.Environment;
 @ConditionalOnSingleCandidate(StateMachine.class)
 @ConditionalOnProperty(prefix = RaftProperties.PREFIX, name = "enabled", matchIfMissing = true)
 @EnableConfigurationProperties(RaftProperties.class)
+@Import(PublisherGate.class)
 public class RaftAutoConfiguration {
     @Bean
     static DiskMachineBeans coracleDiskMachines() {
@@ -38,7 +40,7 @@ public class RaftAutoConfiguration {
 
     @Bean
     ListenerBeans coracleListeners(ObjectProvider<RaftListener> listeners) {
-        return new ListenerBeans(listeners);
+        return new ListenerBeans(listeners, ListenerBeans.PATIENCE);
     }
 
     // Members must run although nobody has used them yet.
@@ -54,6 +56,7 @@ public class RaftAutoConfiguration {
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
             ObjectProvider<PublisherBean<?>> publishers,
+            PublisherGate gate,
             ListenerBeans listeners,
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
@@ -72,7 +75,7 @@ public class RaftAutoConfiguration {
                     codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));
             observer.ifUnique(builder::storageObserver);
             listeners.forMember().forEach(builder::listener);
-            publishers.orderedStream().forEach(bean -> addPublisher(builder, bean));
+            publishers.orderedStream().forEach(bean -> addPublisher(builder, bean, gate));
             customizers
                     .orderedStream()
                     .forEach(customizer -> ((RaftCustomizer<Object, Object, StateMachine<Object, Object>>) customizer)
@@ -83,7 +86,7 @@ public class RaftAutoConfiguration {
         }
     }
 
-    private static <T> void addPublisher(RaftBuilder<?, ?, ?> builder, PublisherBean<T> bean) {
-        builder.publisher(bean.topic(), bean);
+    private static <T> void addPublisher(RaftBuilder<?, ?, ?> builder, PublisherBean<T> bean, PublisherGate gate) {
+        builder.publisher(bean.topic(), gate.guard(bean));
     }
 }

@@ -24,6 +24,7 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -37,6 +38,7 @@ import org.springframework.util.FileSystemUtils;
 @Conditional(RaftHostAutoConfiguration.Requested.class)
 @ConditionalOnMissingBean(RaftHost.class)
 @EnableConfigurationProperties({RaftProperties.class, HostProperties.class})
+@Import(PublisherGate.class)
 public class RaftHostAutoConfiguration {
     static final class Requested implements Condition {
         @Override
@@ -63,6 +65,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
             ObjectProvider<PublisherBean<?>> publishers,
+            PublisherGate gate,
             ObjectProvider<HostObserver> metrics,
             ObjectProvider<RaftHostCustomizer> customizers) {
         try {
@@ -76,7 +79,7 @@ public class RaftHostAutoConfiguration {
             Tls.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::storageObserver);
             metrics.ifUnique(bean -> bean.observe(builder));
-            publishers.orderedStream().forEach(bean -> addPublisher(builder, bean));
+            publishers.orderedStream().forEach(bean -> addPublisher(builder, bean, gate));
             machine.ifAvailable(group -> builder.group(
                     MachineGroup.NAME, group.type(listeners.getObject().forMember())));
             store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));
@@ -89,8 +92,8 @@ public class RaftHostAutoConfiguration {
         }
     }
 
-    private static <T> void addPublisher(RaftHostBuilder builder, PublisherBean<T> bean) {
-        builder.publisher(bean.topic(), bean);
+    private static <T> void addPublisher(RaftHostBuilder builder, PublisherBean<T> bean, PublisherGate gate) {
+        builder.publisher(bean.topic(), gate.guard(bean));
     }
 
     /** A host needs files. These are lost when it stops, like the state of a member in memory. */

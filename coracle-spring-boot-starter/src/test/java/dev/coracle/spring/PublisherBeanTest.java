@@ -1,19 +1,35 @@
 package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import dev.coracle.Codec;
 import dev.coracle.Raft;
+import dev.coracle.RaftListener;
 import dev.coracle.Usage;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.event.EventListener;
+import org.springframework.context.support.GenericApplicationContext;
 
 @Timeout(60)
 class PublisherBeanTest {
@@ -59,5 +75,103 @@ class PublisherBeanTest {
                             .extracting(Usage::limitBytes)
                             .containsOnly(2L << 20);
                 });
+    }
+
+    record News(String text) {}
+
+    @Configuration(proxyBeanMethods = false)
+    static class Shop {
+        final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+
+        @Bean
+        PublisherBean<Long> sums(ApplicationEventPublisher spring) {
+            return PublisherBean.of(
+                    SUMS,
+                    Publisher.blocking(events -> events.stream()
+                            .filter(event -> event.value() == 1)
+                            .forEach(event -> spring.publishEvent(new News("first sum")))));
+        }
+
+        @Bean
+        RaftListener listener(ApplicationEventPublisher spring) {
+            return new RaftListener() {
+                @Override
+                public void onLeadershipGained(long term) {
+                    spring.publishEvent(new News("leads"));
+                }
+            };
+        }
+
+        @Bean
+        Object slowService(Raft<Long, Long, ?> raft) {
+            for (int i = 0; i < 50; i++) {
+                raft.propose(1L).join();
+            }
+            assertThat(raft.effectsStatus().backlogs())
+                    .extracting(backlog -> backlog.count())
+                    .containsExactly(50L);
+            return new Object();
+        }
+
+        @EventListener
+        void hear(News news) {
+            heard.add(news.text());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void whatHappensDuringTheStartReachesTheEventListeners(boolean onHost) {
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(RaftAutoConfiguration.class, RaftHostAutoConfiguration.class))
+                .withPropertyValues(
+                        "coracle.raft-address=127.0.0.1:0",
+                        "coracle.in-memory=true",
+                        "coracle.request-timeout=30s",
+                        "coracle.host.enabled=" + onHost)
+                .withBean(Announcer.class, Announcer::new)
+                .withUserConfiguration(Shop.class)
+                .run(context -> {
+                    BlockingQueue<String> heard = context.getBean(Shop.class).heard;
+                    assertThat(List.of(heard.take(), heard.take())).containsExactlyInAnyOrder("first sum", "leads");
+                });
+    }
+
+    @Test
+    void nothingIsPublishedOrConfirmedOnceTheOwnContextCloses() throws Exception {
+        var context = new AnnotationConfigApplicationContext(PublisherGate.class);
+        PublisherGate gate = context.getBean(PublisherGate.class);
+        try (var child = new GenericApplicationContext(context)) {
+            child.refresh();
+        }
+        assertThat(gate.guard(Publisher.blocking(events -> {})).publish(List.of()))
+                .isCompleted();
+        CompletableFuture<Boolean> stored = new CompletableFuture<>();
+        var running = gate.guard(events -> stored).publish(List.of());
+        context.addApplicationListener(closing -> stored.complete(true));
+
+        context.close();
+
+        assertThat(stored).isDone();
+        assertThat(running).isNotDone();
+        assertThat(gate.guard(events -> fail("called")).publish(List.of())).isNotDone();
+    }
+
+    @Test
+    void aFailedStartReleasesThePublishersThread() throws Exception {
+        PublisherGate gate = new PublisherGate(new GenericApplicationContext());
+        gate.destroy();
+        assertThat(gate.guard(events -> fail("called")).publish(List.of())).isNotDone();
+    }
+
+    @Test
+    void aBeanThatWaitsForAListenerDoesNotWaitForEver() {
+        List<Object> heard = new ArrayList<>();
+        var beans = new StaticListableBeanFactory(Map.of("listener", new Shop().listener(heard::add)));
+        new ListenerBeans(beans.getBeanProvider(RaftListener.class), Duration.ZERO)
+                .forMember()
+                .get(0)
+                .onLeadershipGained(1);
+        assertThat(heard).hasSize(1);
     }
 }
