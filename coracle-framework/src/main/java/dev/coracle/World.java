@@ -275,7 +275,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
     }
 
-    /** The machine's. */
+    /** The machine's. Its threads run the application's code with the caller's context class loader. */
     public static World real() {
         return new World(new RealClock(), new FileDisk(), new SecureRandom(), new RealThreads(), new GrpcNetworks());
     }

@@ -28,12 +28,12 @@ final class RealPools implements World.Pools {
     /** How many groups publish one topic at once. */
     private static final int PUBLISHER_THREADS = 8;
 
-    private final World.Threads unshared;
+    private final RealThreads unshared;
     private final Clock clock;
     private final HostPools pools;
     private final Map<String, Executor> publishersByTopic = new ConcurrentHashMap<>();
 
-    RealPools(World.Threads unshared, String name, Clock clock, Consumer<Throwable> onError) {
+    RealPools(RealThreads unshared, String name, Clock clock, Consumer<Throwable> onError) {
         this.unshared = unshared;
         this.clock = clock;
         this.pools = new HostPools(name, clock, onError);
@@ -135,8 +135,7 @@ final class RealPools implements World.Pools {
 
         @Override
         public Executor publishers(String topic) {
-            return publishersByTopic.computeIfAbsent(
-                    topic, absent -> RealThreads.newPublishers(topic, PUBLISHER_THREADS));
+            return publishersByTopic.computeIfAbsent(topic, absent -> unshared.newPublishers(topic, PUBLISHER_THREADS));
         }
 
         @Override

@@ -16,8 +16,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Runs a member's work on threads of the operating system. */
+/** Runs a member's work on threads of the operating system, with the context class loader of the thread that has created this. */
 public final class RealThreads implements World.Threads {
     private static final World.Worker WATCHER = sharedWorker("coracle-callback-watcher");
     private static final int POOL_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
@@ -25,17 +26,32 @@ public final class RealThreads implements World.Threads {
     /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
     private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
 
-    private static final RealThreads RESERVED =
-            new RealThreads(new CallbackPool("coracle-step", POOL_THREADS, WATCHER));
+    private static final Executor STEPS = new CallbackPool("coracle-step", POOL_THREADS, WATCHER);
 
+    private final @Nullable ClassLoader loader;
     private final Executor dependents;
 
     public RealThreads() {
-        this(CALLBACKS);
+        this(CALLBACKS, Thread.currentThread().getContextClassLoader());
     }
 
-    private RealThreads(Executor dependents) {
-        this.dependents = dependents;
+    private RealThreads(Executor shared, @Nullable ClassLoader loader) {
+        this.loader = loader;
+        this.dependents = withLoader(shared, loader);
+    }
+
+    /** A thread that may outlive the application has its loader only during a task, so that the loader can be collected. */
+    private static Executor withLoader(Executor shared, @Nullable ClassLoader loader) {
+        return task -> shared.execute(() -> {
+            Thread thread = Thread.currentThread();
+            ClassLoader before = thread.getContextClassLoader();
+            thread.setContextClassLoader(loader);
+            try {
+                task.run();
+            } finally {
+                thread.setContextClassLoader(before);
+            }
+        });
     }
 
     /** A worker for the whole process. Nobody closes it, so it has a thread only while it has tasks. */
@@ -72,6 +88,7 @@ public final class RealThreads implements World.Threads {
     public World.Worker worker(String name, Consumer<Throwable> onError) {
         ThreadFactory daemons = task -> {
             Thread thread = new Thread(task, name);
+            thread.setContextClassLoader(loader);
             thread.setDaemon(true);
             return thread;
         };
@@ -82,6 +99,7 @@ public final class RealThreads implements World.Threads {
     public void runToEnd(String name, Runnable task) {
         // Not a daemon: the process must not end before the log is closed.
         Thread thread = new Thread(task, name);
+        thread.setContextClassLoader(loader);
         thread.setDaemon(false);
         thread.start();
     }
@@ -97,7 +115,7 @@ public final class RealThreads implements World.Threads {
     }
 
     /** Nobody closes the executor, so it has threads only while it is used. Each group gives it one task at a time. */
-    static Executor newPublishers(String topic, int threads) {
+    Executor newPublishers(String topic, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads,
                 threads,
@@ -106,12 +124,12 @@ public final class RealThreads implements World.Threads {
                 new LinkedBlockingQueue<>(),
                 DaemonThreads.shared("coracle-publisher-" + topic));
         pool.allowCoreThreadTimeOut(true);
-        return pool;
+        return withLoader(pool, loader);
     }
 
     @Override
     public World.Threads reserved() {
-        return RESERVED;
+        return new RealThreads(STEPS, loader);
     }
 
     @Override

@@ -13,11 +13,16 @@ public final class DaemonThreads {
 
     private DaemonThreads() {}
 
-    /** Returns a factory of daemon threads whose names are {@code name} followed by a number. */
+    /**
+     * Returns a factory of daemon threads whose names are {@code name} followed by a number. They have the caller's context class
+     * loader, whichever thread makes a pool grow.
+     */
     public static ThreadFactory named(String name) {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
         AtomicInteger number = new AtomicInteger();
         return task -> {
             Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
+            thread.setContextClassLoader(loader);
             thread.setDaemon(true);
             return thread;
         };
