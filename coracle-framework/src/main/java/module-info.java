@@ -6,6 +6,7 @@ module dev.coracle {
     requires dev.coracle.wal;
     requires io.grpc.util;
     requires org.slf4j;
+    requires static java.sql;
     requires static jdk.management;
     requires static transitive org.jspecify;
 

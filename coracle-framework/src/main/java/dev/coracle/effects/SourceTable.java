@@ -1,0 +1,97 @@
+package dev.coracle.effects;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The table in which a {@link JdbcPublisher} keeps the last id of each source. Its statements use no vendor's syntax, never order
+ * texts, which depends on the collation, and write no empty text, which Oracle takes for NULL.
+ */
+final class SourceTable {
+    private static final Pattern NAME = Pattern.compile("[\\p{L}_][\\p{L}\\d_$]*(\\.[\\p{L}_][\\p{L}\\d_$]*){0,2}");
+
+    /** The key of the row that names the table's topic. No source has it, since those are hexadecimal. */
+    private static final String TOPIC_ROW = "topic";
+
+    private static final String SERIALIZATION_FAILURE = "40001";
+
+    /** @param text null or blank in a row that the application has inserted */
+    record Row(String source, @Nullable String text) {
+        EffectId lastId() {
+            return text == null || text.isBlank() ? EffectId.NONE : EffectId.parse(text);
+        }
+    }
+
+    private final String table;
+    private final String topic;
+
+    SourceTable(String table, String topic) {
+        if (!NAME.matcher(table).matches()) {
+            throw new IllegalArgumentException("table: \"" + table
+                    + "\" must be an unquoted name, such as payment_sources or shop.payment_sources");
+        }
+        this.table = table;
+        this.topic = topic;
+    }
+
+    /** Locks and reads a source's row. Of two transactions that both add it, the primary key fails one. */
+    Row lock(Connection connection, String source) throws SQLException {
+        // Not all databases have SELECT FOR UPDATE, and SQLite waits for other writers only if nothing was read before.
+        update(connection, "UPDATE " + table + " SET last_id = last_id WHERE source = ?", source);
+        String owner =
+                String.valueOf(readOrAdd(connection, TOPIC_ROW, topic).text()).strip();
+        if (!owner.equals(topic)) {
+            throw new SQLException("table: " + table + " has the ids of the topic \"" + owner
+                    + "\", and must not serve \"" + topic + "\" too; give each topic its own table");
+        }
+        return readOrAdd(connection, source, EffectId.NONE.toString());
+    }
+
+    /** Fails unless the row is still as it was read: {@link #lock} does not lock one that was added between its statements. */
+    void advance(Connection connection, Row row, EffectId last) throws SQLException {
+        String sql = "UPDATE " + table + " SET last_id = ? WHERE source = ? AND last_id ";
+        String before = row.text();
+        int changed = before == null
+                ? update(connection, sql + "IS NULL", last.toString(), row.source())
+                : update(connection, sql + "= ?", last.toString(), row.source(), before);
+        if (changed != 1) {
+            throw new SQLTransactionRollbackException(
+                    "another transaction has changed the source " + row.source() + " in " + table
+                            + "; repeat the batch",
+                    SERIALIZATION_FAILURE);
+        }
+    }
+
+    private Row readOrAdd(Connection connection, String source, String initial) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT last_id FROM " + table + " WHERE source = ?")) {
+            select.setString(1, source);
+            try (ResultSet rows = select.executeQuery()) {
+                if (rows.next()) {
+                    Row row = new Row(source, rows.getString(1));
+                    if (rows.next()) {
+                        throw new SQLException("table: " + table + " has several rows for \"" + source
+                                + "\"; keep the one with the greatest last_id, and make source the primary key");
+                    }
+                    return row;
+                }
+            }
+        }
+        update(connection, "INSERT INTO " + table + " (source, last_id) VALUES (?, ?)", source, initial);
+        return new Row(source, initial);
+    }
+
+    private static int update(Connection connection, String sql, String... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < values.length; i++) {
+                statement.setString(i + 1, values[i]);
+            }
+            return statement.executeUpdate();
+        }
+    }
+}
