@@ -228,7 +228,7 @@ public interface Codec<T extends @Nullable Object> {
      * that uses something new. An older member that gets such a value stops and asks for an update, since it must not
      * skip what others apply.
      *
-     * <p>A member stores the names and types of its commands, results and {@link RaftBuilder#stateCodec state} in its data
+     * <p>A member stores the names and types of its commands, results, topics and {@link RaftBuilder#stateCodec state} in its data
      * directory, also if they are inside {@link #nullable} or {@link #list}. It refuses to start if a component has moved or has
      * an incompatible type, or a permitted type or constant was renamed; see {@link RaftBuilder#acceptCodecShape}. A removal
      * at the end, like any other rollback, is noticed only when a value cannot be decoded.

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.ValueStateMachine.Next;
+import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Topic;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts of one directory with several versions of a record. */
 class ChangedRecordsTest {
@@ -159,5 +164,46 @@ class ChangedRecordsTest {
         }
         assertThat(refusal(member(Order.class).stateCodec(Codec.records(Discounted.class))))
                 .contains("Discounted.count moved");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theEventsOfATopicAreChecked(boolean onHost) throws Exception {
+        String none = "shape-00000000";
+        startWithTopic(onHost, Codec.bytes(), none);
+        startWithTopic(onHost, Codec.records(Order.class), none);
+        String refusal = assertThatThrownBy(() -> startWithTopic(onHost, Codec.records(Discounted.class), none))
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll("Discounted.count moved", onHost ? "by the type \"shop\"" : "misread: ")
+                .actual()
+                .getMessage();
+        startWithTopic(onHost, Codec.records(Discounted.class), refusal.substring(refusal.lastIndexOf("shape-")));
+    }
+
+    private <T> void startWithTopic(boolean onHost, Codec<T> events, String accepted) throws Exception {
+        Topic<T> topic = Topic.of("orders", events);
+        Publisher<T> publisher = Publisher.blocking(batch -> {});
+        Codec<Order> commands = Codec.records(Order.class);
+        var machine = new ActiveValueStateMachine<Order, String, String>(
+                "", Codec.utf8(), (same, order, effects) -> new Next<>(same, same));
+        if (onHost) {
+            RaftHost.builder()
+                    .raftAddress("127.0.0.1:0")
+                    .dataDirectory(directory)
+                    .segmentBytes(1 << 20)
+                    .group(
+                            "shop",
+                            GroupType.of("shop", group -> machine, commands, Codec.utf8())
+                                    .acceptCodecShape(accepted))
+                    .publisher(topic, publisher)
+                    .start()
+                    .close();
+        } else {
+            member(machine, commands)
+                    .acceptCodecShape(accepted)
+                    .publisher(topic, publisher)
+                    .start()
+                    .close();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.directory;
 
+import dev.coracle.Codec;
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.records.Shape;
@@ -11,8 +12,10 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,7 +68,7 @@ public final class ShapeFile {
         if (settings.inMemory) {
             return;
         }
-        Shape shape = Shape.of(settings.commands, settings.results, settings.stateCodec);
+        Shape shape = Shape.of(settings.commands, settings.results, settings.stateCodec, topicsOf(settings));
         try {
             Shape stored = disk.exists(path) ? read() : new Shape(List.of(), List.of());
             if (shape.equals(stored)) {
@@ -79,6 +82,16 @@ public final class ShapeFile {
             throw ClusterFile.ioFailure("read", path, e);
         }
         changed = shape;
+    }
+
+    /** Pending events outlive a deployment. On a host, any type with effects may have those of any topic. */
+    private static Map<String, Codec<?>> topicsOf(Settings<?, ?, ?> settings) {
+        Map<String, Codec<?>> topics = new HashMap<>();
+        if (settings.hasEffects()) {
+            settings.publishers.forEach(
+                    (name, publisher) -> topics.put(name, publisher.topic().codec()));
+        }
+        return topics;
     }
 
     /** Stores the checked shape. Called just before the node runs, so that a start that fails earlier leaves no trace. */
@@ -112,7 +125,9 @@ public final class ShapeFile {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     "the types of Codec.records have changed, so that the data in " + directory.path()
-                            + " would be misread: " + text + ". Undo this, and add new components only at the end of a"
+                            + " would be misread"
+                            + (settings.type.isEmpty() ? "" : " by the type \"" + settings.type + "\"") + ": " + text
+                            + ". Undo this, and add new components only at the end of a"
                             + " record. If no log, snapshot or other member has a value that is affected, start once with "
                             + setting + " set to " + shape.id());
         }

@@ -5,7 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -56,11 +58,18 @@ public record Shape(List<Part> codecs, List<Type> types) {
 
     /** The shape of a member's codecs. */
     public static Shape of(Codec<?> commands, Codec<?> results, @Nullable Codec<?> state) {
-        return new ShapeBuilder()
+        return of(commands, results, state, Map.of());
+    }
+
+    /** The same with the codecs of topics, by their names. Versions that do not check topics ignore those roles. */
+    public static Shape of(
+            Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> topics) {
+        ShapeBuilder builder = new ShapeBuilder()
                 .add("commands", commands)
                 .add("results", results)
-                .add("state", state)
-                .build();
+                .add("state", state);
+        new TreeMap<>(topics).forEach((name, codec) -> builder.add("topic " + name, codec));
+        return builder.build();
     }
 
     /** Identifies this shape; the same on all members that run the same types. */
