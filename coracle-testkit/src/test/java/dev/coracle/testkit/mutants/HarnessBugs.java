@@ -396,7 +396,7 @@ final class HarnessBugs {
             new Mutant(
                     "a founder that is listed alone derives the same cluster id again",
                     WHO,
-                    "internal/process/DirectorySetup.java",
+                    "internal/process/NewMember.java",
                     "first.size() == 1 ? ClusterIds.founded(",
                     "first.isEmpty() ? ClusterIds.founded("),
             new Mutant(
