@@ -220,7 +220,7 @@ final class GroupHosting implements Hosting {
                         host.root().view(),
                         host.replicas(),
                         host.reports(),
-                        host.placement(),
+                        host.placement().balancer(),
                         world.clock())
                 .addTo(table);
         new AdminCalls(node.id(), host.admin(), world.clock()).addTo(table);

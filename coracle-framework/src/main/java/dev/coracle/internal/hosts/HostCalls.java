@@ -13,7 +13,7 @@ import dev.coracle.internal.hosts.replicas.GroupReports;
 import dev.coracle.internal.hosts.replicas.ReplicaSample;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
-import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.hosts.root.LeaderBalancer;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.member.GroupEngine;
@@ -46,7 +46,7 @@ final class HostCalls {
     private final MemberView hosts;
     private final ReplicaSet replicas;
     private final GroupReports reports;
-    private final Placement placement;
+    private final LeaderBalancer balancer;
     private final Clock clock;
 
     HostCalls(
@@ -55,14 +55,14 @@ final class HostCalls {
             MemberView hosts,
             ReplicaSet replicas,
             GroupReports reports,
-            Placement placement,
+            LeaderBalancer balancer,
             Clock clock) {
         this.catalogue = catalogue;
         this.root = root;
         this.hosts = hosts;
         this.replicas = replicas;
         this.reports = reports;
-        this.placement = placement;
+        this.balancer = balancer;
         this.clock = clock;
     }
 
@@ -157,9 +157,9 @@ final class HostCalls {
         Reply<Integer> reply = CallTable.answering(
                 responder, moved -> new ByteWriter().int32(moved).toByteArray());
         if (request.hasMore() && request.bool("ownOnly")) {
-            placement.balanceOwnLeaders(deadlineNanos, reply);
+            balancer.balanceOwn(deadlineNanos, reply);
         } else {
-            placement.balanceLeaders(deadlineNanos, reply);
+            balancer.balance(deadlineNanos, reply);
         }
     }
 }

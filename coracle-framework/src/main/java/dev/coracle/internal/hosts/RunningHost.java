@@ -121,7 +121,7 @@ public final class RunningHost {
     /** Declares the groups, and waits for each step that does not depend on hosts that may be down. */
     private void startGroups(GroupHosting hosting, List<Declaration> declarations, long timeoutNanos)
             throws StartException, StorageException {
-        CompletableFuture<String> declared = placement.declare(declarations);
+        CompletableFuture<String> declared = placement.declarers().declare(declarations);
         var unused = declared.thenAccept(result -> {
             if (!result.equals(Catalogue.ACCEPTED) && !resources.lifecycle.hasStopped()) {
                 replicas.refuseMissing(result);
@@ -135,7 +135,7 @@ public final class RunningHost {
         CompletableFuture<Done> late = after(timeoutNanos);
         boolean joins = hosting.parts().joins();
         if (joins || root.view().members().size() == 1) {
-            await(CompletableFuture.anyOf(declared, placement.declarationBlocked(), late));
+            await(CompletableFuture.anyOf(declared, placement.declarers().blocked(), late));
         }
         String result = declared.exceptionally(stopped -> Catalogue.ACCEPTED).getNow(Catalogue.ACCEPTED);
         if (!result.equals(Catalogue.ACCEPTED)) {
@@ -268,7 +268,7 @@ public final class RunningHost {
 
     /** Whether a declared group is not created until more hosts have its type. */
     public boolean awaitsOtherHosts(ReplicaSlot slot) {
-        return slot.row() == null && placement.othersLack(slot.type());
+        return slot.row() == null && placement.declarers().othersLack(slot.type());
     }
 
     public CompletableFuture<PlacementStatus> placement() {
@@ -283,7 +283,7 @@ public final class RunningHost {
         if (root.node().hasStopped()) {
             reply.failed(root.node().notRunning());
         } else {
-            placement.balanceLeaders(resources.timing.requestDeadlineNanos(), reply);
+            placement.balancer().balance(resources.timing.requestDeadlineNanos(), reply);
         }
         return promise;
     }

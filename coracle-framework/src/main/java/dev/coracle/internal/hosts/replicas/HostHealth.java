@@ -115,7 +115,9 @@ public final class HostHealth implements HostedGroups {
     private boolean isAwaited(GroupStatus group, CatalogueState state) {
         GroupRow row = state.group(group.name());
         return state.hosts().contains(host)
-                && (row == null ? !placement.othersLack(group.type()) : row.concerns(host) && !row.isMoving(host));
+                && (row == null
+                        ? !placement.declarers().othersLack(group.type())
+                        : row.concerns(host) && !row.isMoving(host));
     }
 
     private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason) {

@@ -1,15 +1,11 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.members.Balancing;
 import dev.coracle.internal.hosts.members.ChangeReports;
 import dev.coracle.internal.hosts.members.HostedMembership;
 import dev.coracle.internal.hosts.members.HostedRules;
@@ -20,7 +16,6 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.node.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,31 +24,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Assembles the parts by which one host's groups follow the catalogue, and passes its changes on to them. Thread-safe. */
 public final class Placement {
     private final Catalogue catalogue;
     private final NodeSlot root;
-    private final CommandSender<CatalogueCommand, String> commands;
     private final MemberResources resources;
     private final ChangeReports reports;
-    private final TypeSurvey types;
-    private final AssignmentDrafter assignments;
     private final Mover mover;
     private final CatalogueEditor editor;
-    private final GroupContext context;
     private final Supplier<Membership> hosts;
     private final Succession succession;
-
-    /** Tells apart the cluster ids of the groups of different clusters. */
-    private final long seed;
+    private final Declarers declarers;
+    private final LeaderBalancer balancer;
 
     /** The protocols of the replicas that run. */
     private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
-
-    private final List<Declarer> declarers = new CopyOnWriteArrayList<>();
 
     /** The last state that the host has acted on; null during the replay. Used only by the root group's worker. */
     private @Nullable CatalogueState state;
@@ -71,17 +58,16 @@ public final class Placement {
             Supplier<HostProfile> profile) {
         this.catalogue = catalogue;
         this.root = root.node();
-        this.commands = root.commands();
         this.resources = resources;
+        CommandSender<CatalogueCommand, String> commands = root.commands();
         reports = new ChangeReports(root.route(), resources.worker, resources.timing);
         long id = this.root.id();
-        types = new TypeSurvey(
+        TypeSurvey types = new TypeSurvey(
                 id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
         hosts = root.replica()::membership;
-        context = root.context();
+        GroupContext context = root.context();
         HostSurvey survey = new HostSurvey(
                 id, profile, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
-        assignments = new AssignmentDrafter(survey, replicas);
         editor = new CatalogueEditor(
                 catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
         mover = new Mover(
@@ -102,7 +88,13 @@ public final class Placement {
                 root.route(),
                 resources.worker,
                 resources.timing);
-        seed = root.context().random().nextLong();
+        declarers = new Declarers(
+                commands,
+                types,
+                new AssignmentDrafter(survey, replicas),
+                resources,
+                context.random().nextLong());
+        balancer = new LeaderBalancer(id, catalogue, hosts, protocols, context, resources.timing);
     }
 
     /**
@@ -116,7 +108,7 @@ public final class Placement {
                     state = current;
                     host.accept(current);
                     protocols.forEach(this::update);
-                    declarers.forEach(declarer -> declarer.onState(current));
+                    declarers.onState(current);
                     mover.onState(current, isUrgent);
                 })
                 .start(Objects.requireNonNull(root.get()), resources.timing.clock());
@@ -143,6 +135,14 @@ public final class Placement {
         return catalogue.state();
     }
 
+    public Declarers declarers() {
+        return declarers;
+    }
+
+    public LeaderBalancer balancer() {
+        return balancer;
+    }
+
     public Mover mover() {
         return mover;
     }
@@ -159,60 +159,9 @@ public final class Placement {
         }
     }
 
-    /**
-     * Creates the declared groups that do not exist. If all exist, this needs no other host.
-     *
-     * @return a future that completes with {@link Catalogue#ACCEPTED} once the host has seen them all, or with the reason why they
-     *     are refused. It fails only if the root group stops
-     */
-    public CompletableFuture<String> declare(List<Declaration> declarations) {
-        Map<Boolean, List<Declaration>> assigned = declarations.stream()
-                .collect(Collectors.partitioningBy(declared ->
-                        assignments.replicas().containsKey(declared.traits().type())));
-        CompletableFuture<String> onEveryHost = declare(assigned.getOrDefault(false, List.of()), types);
-        List<Declaration> others = assigned.getOrDefault(true, List.of());
-        return others.isEmpty()
-                ? onEveryHost
-                : onEveryHost.thenCombine(
-                        declare(others, assignments),
-                        (first, second) -> first.equals(Catalogue.ACCEPTED) ? second : first);
-    }
-
-    private CompletableFuture<String> declare(List<Declaration> declarations, Drafter drafter) {
-        Declarer declarer = new Declarer(
-                new CatalogueCommand.Declare(declarations, seed),
-                commands,
-                drafter,
-                resources.worker,
-                resources.timing);
-        declarers.add(declarer);
-        resources.worker.execute(() -> {
-            if (state != null) {
-                declarer.onState(state);
-            }
-        });
-        var unused = resources
-                .lifecycle
-                .stopped()
-                .thenAccept(reason -> declarer.outcome()
-                        .completeExceptionally(new IllegalStateException("the host has stopped: " + reason.text())));
-        return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
-    }
-
-    /** Completes when a declaration so far waits for other hosts to get its types. */
-    public CompletableFuture<?> declarationBlocked() {
-        return CompletableFuture.anyOf(declarers.stream().map(Declarer::blocked).toArray(CompletableFuture<?>[]::new));
-    }
-
-    /** Whether declared groups of a type wait until more hosts have that type. */
-    public boolean othersLack(String type) {
-        return declarers.stream().anyMatch(declarer -> declarer.othersLack(type));
-    }
-
     /** Why declared groups do not exist yet, and on the hosts' leader, which groups still need a host that no longer votes. */
     public List<String> warnings() {
-        List<String> warnings = new ArrayList<>();
-        declarers.forEach(declarer -> warnings.addAll(declarer.warnings()));
+        List<String> warnings = new ArrayList<>(declarers.warnings());
         if (root.leader() == root.id()) {
             warnings.addAll(mover.warnings());
             for (long learner : hosts.get().configuration().learners()) {
@@ -251,32 +200,5 @@ public final class Placement {
         // The row may have changed since the host decided to start the replica.
         resources.worker.execute(() -> update(protocol));
         return protocol;
-    }
-
-    /** Spreads the leaders of all groups evenly over the hosts that keep up. Replies how many have moved. */
-    public void balanceLeaders(long deadlineNanos, Reply<Integer> reply) {
-        List<Long> others = catalogue.state().hasAssignments()
-                ? hosts.get().table().members().keySet().stream()
-                        .filter(id -> id != root.id())
-                        .toList()
-                : List.of();
-        List<HostedMembership> own = protocols.stream()
-                .filter(group -> group.row().assignment() == null || group.leads())
-                .toList();
-        if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
-            reply.failed(Replies.refused(Ids.nameOf(root.id()) + " runs no replica; ask a host that votes"));
-            return;
-        }
-        Balancing balancing = new Balancing(own.size() + others.size(), reply);
-        balancing.balance(own, deadlineNanos);
-        others.forEach(id -> balancing.ask(context, id, deadlineNanos - resources.timing.nanoTime()));
-    }
-
-    /** The same for another host's request: only for the assigned groups that this one leads. */
-    public void balanceOwnLeaders(long deadlineNanos, Reply<Integer> reply) {
-        List<HostedMembership> own = protocols.stream()
-                .filter(group -> group.row().assignment() != null && group.leads())
-                .toList();
-        new Balancing(own.size(), reply).balance(own, deadlineNanos);
     }
 }

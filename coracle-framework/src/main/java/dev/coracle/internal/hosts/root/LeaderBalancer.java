@@ -1,0 +1,66 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.hosts.members.Balancing;
+import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Chooses the groups and hosts that a request to balance the leaders goes to. Thread-safe. */
+public final class LeaderBalancer {
+    private final long host;
+    private final Catalogue catalogue;
+    private final Supplier<Membership> hosts;
+    private final List<HostedMembership> protocols;
+    private final GroupContext context;
+    private final Timing timing;
+
+    /** @param protocols a live view of those of the replicas that run */
+    LeaderBalancer(
+            long host,
+            Catalogue catalogue,
+            Supplier<Membership> hosts,
+            List<HostedMembership> protocols,
+            GroupContext context,
+            Timing timing) {
+        this.host = host;
+        this.catalogue = catalogue;
+        this.hosts = hosts;
+        this.protocols = protocols;
+        this.context = context;
+        this.timing = timing;
+    }
+
+    /** Spreads the leaders of all groups evenly over the hosts that keep up. Replies how many have moved. */
+    public void balance(long deadlineNanos, Reply<Integer> reply) {
+        List<Long> others = catalogue.state().hasAssignments()
+                ? hosts.get().table().members().keySet().stream()
+                        .filter(id -> id != host)
+                        .toList()
+                : List.of();
+        List<HostedMembership> own = protocols.stream()
+                .filter(group -> group.row().assignment() == null || group.leads())
+                .toList();
+        if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
+            reply.failed(Replies.refused(Ids.nameOf(host) + " runs no replica; ask a host that votes"));
+            return;
+        }
+        Balancing balancing = new Balancing(own.size() + others.size(), reply);
+        balancing.balance(own, deadlineNanos);
+        others.forEach(id -> balancing.ask(context, id, deadlineNanos - timing.nanoTime()));
+    }
+
+    /** The same for another host's request: only for the assigned groups that this one leads. */
+    public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
+        List<HostedMembership> own = protocols.stream()
+                .filter(group -> group.row().assignment() != null && group.leads())
+                .toList();
+        new Balancing(own.size(), reply).balance(own, deadlineNanos);
+    }
+}
