@@ -78,7 +78,7 @@ public final class RaftHost implements AutoCloseable {
     @SuppressWarnings("unchecked") // The name of the type stands for its classes.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
-        return (RaftClient<C, R>) slot.client(() -> {
+        return (RaftClient<C, R>) slot.clients().client(() -> {
             LocalClient client = host.replicas().newClient(slot, type.settings());
             return new RaftClient<>(
                     type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
@@ -131,8 +131,8 @@ public final class RaftHost implements AutoCloseable {
             String name, GroupType<C, R, S> type) {
         ReplicaSlot slot = slot(name, type);
         return host.awaitsOtherHosts(slot)
-                ? Optional.of(
-                        new Raft<>(new PendingReplica<C, R, S>(slot.whenRunning(), slot::whyNotRunning, host.root())))
+                ? Optional.of(new Raft<>(new PendingReplica<C, R, S>(
+                        slot.whenRunning(), () -> slot.status().whyNotRunning(), host.root())))
                 : Optional.empty();
     }
 

@@ -207,7 +207,7 @@ public final class SeedReceiver {
             }
             // Without a replica here, the group has been moved on already.
             var unused = slot.whenStarted()
-                    .thenRun(() -> Optional.ofNullable(slot.whyStopped())
+                    .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
                             .ifPresentOrElse(
                                     reason -> reply.failed(Replies.refused(reason)), () -> reply.done(Done.DONE)));
         }));

@@ -127,7 +127,8 @@ public final class GroupReports {
     }
 
     private static ReplicaSample notRunning(ReplicaSlot slot) {
-        GroupStatus.State state = slot.whyStopped() == null ? GroupStatus.State.STARTING : GroupStatus.State.STOPPED;
+        GroupStatus.State state =
+                slot.status().whyStopped() == null ? GroupStatus.State.STARTING : GroupStatus.State.STOPPED;
         GroupStatus status = new GroupStatus(
                 slot.name(),
                 slot.type(),
@@ -139,7 +140,7 @@ public final class GroupReports {
                 0,
                 List.of(),
                 UNKNOWN,
-                Optional.of(slot.whyNotRunning()));
+                Optional.of(slot.status().whyNotRunning()));
         List<Long> voters = hostsOf(slot.lastVoters());
         return new ReplicaSample(report(slot, status, voters, List.of()), slot.isPlaced(), false, 0, List.of());
     }
@@ -155,7 +156,7 @@ public final class GroupReports {
                 voters,
                 silentHosts,
                 hasData ? commit : 0,
-                slot.mayBeDamaged() ? ReplicaReport.UNKNOWN : log.lastIndex());
+                slot.status().mayBeDamaged() ? ReplicaReport.UNKNOWN : log.lastIndex());
     }
 
     private static List<Long> hostsOf(List<Long> members) {
@@ -171,7 +172,9 @@ public final class GroupReports {
     public static @Nullable String whyLeaderless(ReplicaSlot slot) {
         GroupEngine<?, ?, ?> engine = slot.running();
         if (engine == null) {
-            return slot.whyStopped() == null && slot.concernsHost() ? slot.whyNotRunning() : null;
+            return slot.status().whyStopped() == null && slot.concernsHost()
+                    ? slot.status().whyNotRunning()
+                    : null;
         }
         return engine.node().leader() == RawNode.NONE ? "the group \"" + slot.name() + "\" has no leader" : null;
     }

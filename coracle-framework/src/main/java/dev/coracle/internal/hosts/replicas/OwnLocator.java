@@ -43,10 +43,10 @@ final class OwnLocator extends HostLocator {
         GroupRow row = slot.row();
         LeaderTask<?> task = attempt.task();
         if (slot.isDeleted()) {
-            attempt.giveUp(Replies.refused(slot.whyNotRunning()));
+            attempt.giveUp(Replies.refused(slot.status().whyNotRunning()));
             return null;
         } else if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
-            attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.whyNotRunning()));
+            attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
             return null;
         } else if (local == null || task instanceof QueryTask<?> || task.kind() == CallKind.DELIVER) {
             return choose(attempt, nowNanos, row);
@@ -92,6 +92,7 @@ final class OwnLocator extends HostLocator {
 
     @Override
     protected String explain(Throwable error, Peer peer) {
-        return (slot.concernsHost() && slot.running() == null ? slot.whyNotRunning() + "; " : "") + Calls.text(error);
+        return (slot.concernsHost() && slot.running() == null ? slot.status().whyNotRunning() + "; " : "")
+                + Calls.text(error);
     }
 }

@@ -38,7 +38,7 @@ public record OwnProfile(
             GroupRow row = slot.row();
             if (row != null && slot.leads()) {
                 leading.add(row.id());
-            } else if (row != null && slot.whyStopped() != null) {
+            } else if (row != null && slot.status().whyStopped() != null) {
                 stopped.add(row.id());
             }
         }

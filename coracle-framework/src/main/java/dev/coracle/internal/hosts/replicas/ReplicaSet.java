@@ -169,7 +169,7 @@ public final class ReplicaSet {
         GroupRow row = slot == null ? null : slot.row();
         return slot == null || row == null || row.id() != group.id()
                 ? null
-                : slot.route(() -> factory.newRoute(slot, root));
+                : slot.clients().route(() -> factory.newRoute(slot, root));
     }
 
     /** Reports the declared groups that do not exist as stopped. */

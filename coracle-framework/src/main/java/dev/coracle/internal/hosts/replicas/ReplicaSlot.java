@@ -5,7 +5,6 @@ import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.MemberLog;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
@@ -13,7 +12,6 @@ import dev.coracle.internal.effects.leader.Recipients;
 import dev.coracle.internal.hosts.root.TypeSurvey;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.request.Route;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
@@ -24,7 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +41,7 @@ public final class ReplicaSlot {
     private final Recipients recipients;
     private final GroupThreads threads;
     private final World.Worker worker;
+    private final SlotClients clients = new SlotClients();
 
     /** Null if this host does not have the group's type. */
     private final @Nullable GroupPlan plan;
@@ -51,14 +49,8 @@ public final class ReplicaSlot {
     /** Null until the catalogue has the group. */
     private volatile @Nullable GroupRow row;
 
-    /** The replica that the files here belong to. Worker only. */
-    private @Nullable ReplicaRow placed;
-
-    /** The last start of {@link #placed}. Invariant: it is replaced only when it is down and has released its files. */
-    private volatile @Nullable StartedReplica started;
-
-    /** Why there is no start, if one was due. */
-    private volatile @Nullable String refusal;
+    /** Changed only by the worker. */
+    private volatile SlotState state = new SlotState.Vacant();
 
     /** Null unless somebody waits for the next start. Guarded by this. */
     private @Nullable CompletableFuture<GroupEngine<?, ?, ?>> nextStart;
@@ -71,11 +63,6 @@ public final class ReplicaSlot {
 
     /** After the deletion: completes when its files are dropped too. */
     private final CompletableFuture<Done> dropped = new CompletableFuture<>();
-
-    /** The host's route to the group and its client, which end with the slot. Each is created at its first use. */
-    private final AtomicReference<@Nullable Route> route = new AtomicReference<>();
-
-    private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
 
     /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
     private boolean closed;
@@ -121,14 +108,14 @@ public final class ReplicaSlot {
         GroupRow current = Objects.requireNonNull(row);
         boolean ends = deleted;
         ReplicaRow wanted = ends ? null : current.replicaOn(host);
-        ReplicaRow old = placed;
+        ReplicaRow old = state.placed();
         if (old != null && (wanted == null || wanted.memberId() != old.memberId()) && !maybeEnd(old, wanted, ends)) {
             return;
         }
         if (ends) {
             // The slot may not have got as far as to start a replica that has files from an earlier run.
             Optional.ofNullable(current.replicaOn(host))
-                    .filter(last -> !last.equals(old))
+                    .filter(last -> old == null || last.key() != old.key())
                     .ifPresent(this::drop);
             down.complete(List.of());
             worker.close();
@@ -136,12 +123,11 @@ public final class ReplicaSlot {
             return;
         }
 
-        if (old == null) {
-            // The refusal to create the group is outdated.
-            refusal = null;
+        if (state.placed() == null) {
+            // This also ends a refusal to create the group.
+            state = wanted == null ? new SlotState.Vacant() : new SlotState.Starting(wanted);
         }
-        placed = wanted;
-        if (wanted != null && started == null && refusal == null) {
+        if (wanted != null && state instanceof SlotState.Starting) {
             start(current, wanted);
         }
     }
@@ -151,7 +137,7 @@ public final class ReplicaSlot {
      * recovery leaves its files to its successor.
      */
     private boolean maybeEnd(ReplicaRow old, @Nullable ReplicaRow successor, boolean ends) {
-        StartedReplica last = started;
+        StartedReplica last = state.started();
         if (last != null) {
             String reason = ends
                     ? "its group was deleted"
@@ -173,8 +159,7 @@ public final class ReplicaSlot {
         if (successor == null || successor.key() != old.key()) {
             drop(old);
         }
-        started = null;
-        refusal = null;
+        state = new SlotState.Vacant();
         return true;
     }
 
@@ -186,8 +171,8 @@ public final class ReplicaSlot {
 
     private void start(GroupRow current, ReplicaRow wanted) {
         if (plan == null) {
-            refusal = TypeSurvey.MISSING_TYPE + " \"" + current.traits().type()
-                    + "\". Declare the group, and start the host again; its files are kept";
+            state = state.withProblem(TypeSurvey.MISSING_TYPE + " \""
+                    + current.traits().type() + "\". Declare the group, and start the host again; its files are kept");
             return;
         }
         if (current.seedOf(wanted) != null && files.extent(wanted.key()).lastIndex() == 0) {
@@ -213,7 +198,7 @@ public final class ReplicaSlot {
             if (!closed) {
                 StartedReplica replica =
                         factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
-                started = replica;
+                state = new SlotState.Started(wanted, replica, null);
                 announceStart();
                 var unused = replica.lifecycle().stopped().thenAccept(reason -> restartIfTemporary(replica, reason));
             }
@@ -248,27 +233,27 @@ public final class ReplicaSlot {
     void refuseIfMissing(String reason) {
         worker.execute(() -> {
             if (row == null) {
-                refusal = reason;
+                state = state.withProblem(reason);
             }
         });
     }
 
     /** Records and logs why the replica does not start. */
     private void refuse(String reason, @Nullable Throwable cause) {
-        refusal = reason;
+        state = state.withProblem(reason);
         new MemberLog(name).error("its replica does not start: {}", reason, cause);
     }
 
     /** Starts the replica again if it has stopped. Completes with the reason why it does not run, if there is one. */
     public CompletableFuture<Optional<String>> restart() {
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
-        var unused = dropped.thenRun(() -> outcome.complete(Optional.of(whyNotRunning())));
+        var unused = dropped.thenRun(() -> outcome.complete(Optional.of(status().whyNotRunning())));
         worker.execute(() -> restart(outcome));
         return outcome;
     }
 
     private void restart(CompletableFuture<Optional<String>> outcome) {
-        StartedReplica last = started;
+        StartedReplica last = state.started();
         if (last != null && last.lifecycle().hasStopped()) {
             if (!last.lifecycle().stopped().isDone()) {
                 var unused = last.lifecycle().stopped().thenRun(() -> worker.execute(() -> restart(outcome)));
@@ -279,14 +264,15 @@ public final class ReplicaSlot {
                         + "\" hangs, and may still write to its files; wait until it returns, or restart the process"));
                 return;
             }
-            started = null;
+            state = new SlotState.Starting(Objects.requireNonNull(state.placed()));
         }
         if (row != null) {
-            refusal = null;
+            state = state.withoutProblem();
             update();
         }
         var unused = after(StartedReplica::restored)
-                .thenRun(() -> outcome.complete(running() == null ? Optional.of(whyNotRunning()) : Optional.empty()));
+                .thenRun(() ->
+                        outcome.complete(running() == null ? Optional.of(status().whyNotRunning()) : Optional.empty()));
     }
 
     /** Completes when the replica that the last row wants here has restored its snapshot, or will not. */
@@ -298,7 +284,8 @@ public final class ReplicaSlot {
 
     private void awaitStart(CompletableFuture<Done> reached) {
         ReplicaRow wanted = replicaRow();
-        StartedReplica last = started;
+        ReplicaRow placed = state.placed();
+        StartedReplica last = state.started();
         if (wanted == null || (placed != null && placed.memberId() == wanted.memberId())) {
             var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(Done.DONE));
         } else if (last != null
@@ -315,7 +302,7 @@ public final class ReplicaSlot {
     CompletableFuture<Done> after(Function<StartedReplica, CompletableFuture<?>> stage) {
         CompletableFuture<Done> reached = new CompletableFuture<>();
         worker.execute(() -> {
-            StartedReplica last = started;
+            StartedReplica last = state.started();
             if (last == null) {
                 reached.complete(Done.DONE);
             } else {
@@ -329,7 +316,7 @@ public final class ReplicaSlot {
     synchronized CompletableFuture<?> close(StopReason reason) {
         closed = true;
         worker.close();
-        StartedReplica last = started;
+        StartedReplica last = state.started();
         if (last == null) {
             return CompletableFuture.completedFuture(Done.DONE);
         }
@@ -339,7 +326,7 @@ public final class ReplicaSlot {
 
     /** The replica; null unless it runs. */
     public @Nullable GroupEngine<?, ?, ?> running() {
-        StartedReplica last = started;
+        StartedReplica last = state.started();
         return last == null || last.lifecycle().hasStopped() ? null : last.engine();
     }
 
@@ -372,7 +359,7 @@ public final class ReplicaSlot {
     /** What the node of the last start has published last; null if none has run. */
     @Nullable
     NodeView lastView() {
-        StartedReplica last = started;
+        StartedReplica last = state.started();
         GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
         RaftNode node = engine == null ? null : engine.node().get();
         return node == null ? null : node.view();
@@ -393,38 +380,15 @@ public final class ReplicaSlot {
                 ? ReplicaFacts.NONE
                 : new ReplicaFacts(
                         current.clusterId(),
-                        mayBeDamaged(),
+                        status().mayBeDamaged(),
                         view == null ? 0 : view.term(),
                         new EntryId(files.lastTerm(replica.key()), storedLog().lastIndex()),
                         lastVoters(),
                         "");
     }
 
-    /** The host's way to the group's leader, for its own requests. */
-    Route route(Supplier<Route> newRoute) {
-        return once(route, newRoute);
-    }
-
-    /** The application's client of the group, which is created at its first use. */
-    public Object client(Supplier<Object> newClient) {
-        return once(client, newClient);
-    }
-
-    private static <T> T once(AtomicReference<@Nullable T> place, Supplier<T> factory) {
-        if (place.get() == null) {
-            place.compareAndSet(null, factory.get());
-        }
-        return Objects.requireNonNull(place.get());
-    }
-
     public boolean isDeleted() {
         return deleted;
-    }
-
-    /** Whether the replica has stopped for a reason that may lie in its files. */
-    boolean mayBeDamaged() {
-        StartedReplica last = started;
-        return last != null && last.lifecycle().suspectsFiles();
     }
 
     /** Whether the catalogue wants a replica here, and is not still moving it. */
@@ -444,40 +408,12 @@ public final class ReplicaSlot {
         return current == null ? null : current.replicaOn(host);
     }
 
-    /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
-    public @Nullable String whyStopped() {
-        StartedReplica last = started;
-        StopReason reason = last == null ? null : last.lifecycle().stopReason();
-        if (reason == null) {
-            return refusal;
-        }
-        // The text may advise to replace the member, which here would be a whole host.
-        return mayBeDamaged()
-                ? reason.text() + ". On a host, `cluster repair " + name + " --on " + host
-                        + "` replaces this replica alone"
-                : reason.text();
+    public SlotStatus status() {
+        return new SlotStatus(name, host, row, deleted, state);
     }
 
-    /** Why there is no {@link #running} replica, as a sentence that names the group. */
-    public String whyNotRunning() {
-        if (deleted) {
-            return GroupNames.deleted(name);
-        }
-        String stopped = whyStopped();
-        if (stopped != null) {
-            return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
-        }
-        GroupRow current = row;
-        if (current == null) {
-            return "the group \"" + name
-                    + "\" has not been created yet, which needs a majority of the hosts with its type";
-        }
-        if (!current.concerns(host)) {
-            return "this host has no replica of \"" + name + "\", which runs on the hosts " + current.hosts(false);
-        }
-        return current.replicaOn(host) == null
-                ? "this host has no replica of \"" + name + "\" until it is a voter"
-                : "the replica of \"" + name + "\" on this host is starting";
+    public SlotClients clients() {
+        return clients;
     }
 
     public String name() {

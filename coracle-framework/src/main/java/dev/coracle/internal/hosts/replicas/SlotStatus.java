@@ -1,0 +1,64 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.StopReason;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import org.jspecify.annotations.Nullable;
+
+/** Explains one moment's state of a {@link ReplicaSlot} to callers and operators. */
+public final class SlotStatus {
+    private final String name;
+    private final long host;
+    private final @Nullable GroupRow row;
+    private final boolean deleted;
+    private final SlotState state;
+
+    SlotStatus(String name, long host, @Nullable GroupRow row, boolean deleted, SlotState state) {
+        this.name = name;
+        this.host = host;
+        this.row = row;
+        this.deleted = deleted;
+        this.state = state;
+    }
+
+    /** Whether the replica has stopped for a reason that may lie in its files. */
+    boolean mayBeDamaged() {
+        StartedReplica last = state.started();
+        return last != null && last.lifecycle().suspectsFiles();
+    }
+
+    /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
+    public @Nullable String whyStopped() {
+        StartedReplica last = state.started();
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        if (reason == null) {
+            return state.problem();
+        }
+        // The text may advise to replace the member, which here would be a whole host.
+        return mayBeDamaged()
+                ? reason.text() + ". On a host, `cluster repair " + name + " --on " + host
+                        + "` replaces this replica alone"
+                : reason.text();
+    }
+
+    /** Why there is no running replica, as a sentence that names the group. */
+    public String whyNotRunning() {
+        if (deleted) {
+            return GroupNames.deleted(name);
+        }
+        String stopped = whyStopped();
+        if (stopped != null) {
+            return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
+        }
+        if (row == null) {
+            return "the group \"" + name
+                    + "\" has not been created yet, which needs a majority of the hosts with its type";
+        }
+        if (!row.concerns(host)) {
+            return "this host has no replica of \"" + name + "\", which runs on the hosts " + row.hosts(false);
+        }
+        return row.replicaOn(host) == null
+                ? "this host has no replica of \"" + name + "\" until it is a voter"
+                : "the replica of \"" + name + "\" on this host is starting";
+    }
+}
