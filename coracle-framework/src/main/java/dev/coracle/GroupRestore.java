@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.Kinds;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ public final class GroupRestore {
     private final boolean replaces;
     private final boolean publishes;
     private final StoreRevisions revisions;
+    private final Consumer<LastEvent> lastEvents;
 
     private GroupRestore(
             InputStream backup,
@@ -46,7 +49,8 @@ public final class GroupRestore {
             @Nullable String name,
             boolean replaces,
             boolean publishes,
-            StoreRevisions revisions) {
+            StoreRevisions revisions,
+            Consumer<LastEvent> lastEvents) {
         this.backup = backup;
         this.type = type;
         this.only = only;
@@ -54,11 +58,12 @@ public final class GroupRestore {
         this.replaces = replaces;
         this.publishes = publishes;
         this.revisions = revisions;
+        this.lastEvents = lastEvents;
     }
 
     /** The groups in a backup of hosts, with the names and types that they had. */
     public static GroupRestore ofHosts(InputStream backup) {
-        return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE);
+        return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE, last -> {});
     }
 
     /**
@@ -74,7 +79,8 @@ public final class GroupRestore {
                 GroupNames.require("name", name),
                 false,
                 false,
-                StoreRevisions.LARGE);
+                StoreRevisions.LARGE,
+                last -> {});
     }
 
     /** Only some groups of a backup of hosts. The name of a set stands for all its shards. */
@@ -82,28 +88,35 @@ public final class GroupRestore {
         if (groups.length == 0 || type != null) {
             throw new IllegalArgumentException("only: needs at least one name, and a backup of hosts");
         }
-        return new GroupRestore(backup, null, new TreeSet<>(List.of(groups)), name, replaces, publishes, revisions);
+        return new GroupRestore(
+                backup, null, new TreeSet<>(List.of(groups)), name, replaces, publishes, revisions, lastEvents);
     }
 
     /** Gives the only group, which may be a shard, another name. As a copy, it does not deliver the original's pending messages. */
     public GroupRestore as(String newName) {
-        return new GroupRestore(backup, type, only, GroupNames.require("as", newName), replaces, publishes, revisions);
+        return new GroupRestore(
+                backup, type, only, GroupNames.require("as", newName), replaces, publishes, revisions, lastEvents);
     }
 
     /** Replaces groups that exist, <b>and loses their present state</b>. Their clients go on. Without this, they are refused. */
     public GroupRestore replacing() {
-        return new GroupRestore(backup, type, only, name, true, publishes, revisions);
+        return new GroupRestore(backup, type, only, name, true, publishes, revisions, lastEvents);
     }
 
     /** Lets the groups publish their events at once. Otherwise they wait for {@link EffectsControl#releasePublishers}. */
     public GroupRestore publishing() {
-        return new GroupRestore(backup, type, only, name, replaces, true, revisions);
+        return new GroupRestore(backup, type, only, name, replaces, true, revisions, lastEvents);
     }
 
     /** Chooses the revisions at which restored stores go on. */
     public GroupRestore revisions(StoreRevisions value) {
         return new GroupRestore(
-                backup, type, only, name, replaces, publishes, Objects.requireNonNull(value, "revisions"));
+                backup, type, only, name, replaces, publishes, Objects.requireNonNull(value, "revisions"), lastEvents);
+    }
+
+    /** Tells the last event of each group with effects, on the restoring thread, when the restore has taken effect. */
+    public GroupRestore onLastEvent(Consumer<LastEvent> listener) {
+        return new GroupRestore(backup, type, only, name, replaces, publishes, revisions, lastEvents.andThen(listener));
     }
 
     /** Returns the names of the restored groups. */
@@ -134,7 +147,13 @@ public final class GroupRestore {
         if (name != null) {
             return runOne(restore, declarations.get(0).traits().type(), wanted);
         }
-        restore.run(new RestoreStep.Request(declarations, chosen, replaces), backup, wanted, publishes, revisions);
+        restore.run(
+                new RestoreStep.Request(declarations, chosen, replaces),
+                backup,
+                wanted,
+                publishes,
+                revisions,
+                lastEvents);
         return chosen;
     }
 
@@ -149,7 +168,13 @@ public final class GroupRestore {
     private List<String> runOne(LiveRestore restore, String itsType, List<Boolean> wanted) throws IOException {
         List<String> groups = List.of(Objects.requireNonNull(name));
         Declaration declared = new Declaration(groups.get(0), 0, new GroupTraits(itsType, Kinds.NONE, false), 0);
-        restore.run(new RestoreStep.Request(List.of(declared), groups, replaces), backup, wanted, publishes, revisions);
+        restore.run(
+                new RestoreStep.Request(List.of(declared), groups, replaces),
+                backup,
+                wanted,
+                publishes,
+                revisions,
+                lastEvents);
         return groups;
     }
 }

@@ -1,6 +1,8 @@
 package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.CatalogueState;
@@ -29,6 +31,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -251,7 +255,7 @@ public final class HostClient implements AutoCloseable {
 
     /** What {@link #recover} would do now, or why it would refuse. Changes nothing. */
     public CompletableFuture<GroupRecovery> planRecovery(String group) {
-        return placement.recover(group, true);
+        return placement.recover(group, true, last -> {});
     }
 
     /**
@@ -260,7 +264,12 @@ public final class HostClient implements AutoCloseable {
      * {@link IOException} unless so many replicas are damaged, or on {@linkplain #removeLost removed} hosts, that the others cannot be a majority.
      */
     public CompletableFuture<GroupRecovery> recover(String group) {
-        return placement.recover(group, false);
+        return recover(group, last -> {});
+    }
+
+    /** The same, which tells the group's last event before it completes, if the group has effects. Hosts of release 4d560711 tell none. */
+    public CompletableFuture<GroupRecovery> recover(String group, Consumer<LastEvent> onLastEvent) {
+        return placement.recover(group, false, Objects.requireNonNull(onLastEvent, "onLastEvent"));
     }
 
     /**
@@ -382,7 +391,12 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException what the stream throws, or why a group has no backup
      */
     public void backup(OutputStream out) throws IOException {
-        new HostBackups(calls, nonces.get()).writeAll(out);
+        backupMatching(group -> true, out);
+    }
+
+    /** The same for the groups whose names pass a test, including those that are created during the backup. */
+    public void backupMatching(Predicate<String> wanted, OutputStream out) throws IOException {
+        backup(GroupSelection.matching(wanted), out);
     }
 
     /**
@@ -392,7 +406,11 @@ public final class HostClient implements AutoCloseable {
      * @throws IllegalArgumentException if there is no group of such a name
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException {
-        new HostBackups(calls, nonces.get()).write(groups, out);
+        backup(GroupSelection.of(groups), out);
+    }
+
+    void backup(GroupSelection selection, OutputStream out) throws IOException {
+        new HostBackups(calls, nonces.get()).write(selection, out);
     }
 
     /** Writes a backup of one group, which may be a shard, in the format of {@link Raft#backup}. See {@link #backup}. */

@@ -1,9 +1,11 @@
 package dev.coracle;
 
+import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.hosts.Declarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.hosts.replicas.LocalClient;
@@ -22,7 +24,6 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -309,25 +310,17 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Writes a backup of all groups, for {@link StoppedHost#restore}. The groups are taken one after the other, each as by {@link
-     * Raft#backup}: it has all that was acknowledged before the call, but is not of one moment. For one group, call that method
+     * Writes a backup of all groups, for {@link StoppedHost#restore}. It has all that was acknowledged before the call, and each message
+     * between groups exactly once, also while groups are created, deleted and moved. For one group, call that method
      * on its {@link #replica}.
      *
      * @param out stays open
-     * @throws IOException what the stream throws, or if a group cannot be fetched. With a number of {@link GroupType#replicas}, they come from any host
+     * @throws IOException what the stream throws, or if a group cannot be fetched. Where groups are created or placed at run time, they come from any host
      * @throws StorageException if a snapshot cannot be read
      * @throws RaftException if the hosts or a group have no leader, or the replica of a group on every host does not run here
      */
     public void backup(OutputStream out) throws IOException, StorageException {
-        CatalogueState catalogue = readCatalogue();
-        if (catalogue.hasAssignments()) {
-            // The client reads the list again, and a group may be deleted until then.
-            try (HostClient hosts = openClient()) {
-                hosts.backup(out);
-            }
-        } else {
-            backup(catalogue, HostBackup.of(catalogue), out);
-        }
+        backup(GroupSelection.matching(group -> true), out);
     }
 
     /**
@@ -337,22 +330,34 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if there is no group of such a name
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException, StorageException {
-        CatalogueState catalogue = readCatalogue();
-        backup(catalogue, HostBackup.of(catalogue, groups), out);
+        backup(GroupSelection.of(groups), out);
     }
 
-    private void backup(CatalogueState catalogue, HostBackup head, OutputStream out)
-            throws IOException, StorageException {
-        if (head.groups().stream()
-                .anyMatch(name -> Objects.requireNonNull(catalogue.group(name)).assignment() != null)) {
+    private void backup(GroupSelection selection, OutputStream out) throws IOException, StorageException {
+        CatalogueState catalogue = readCatalogue();
+        HostBackup head = selection.headOf(catalogue);
+        List<GroupRow> rows = head.groups().stream().map(catalogue::require).toList();
+        boolean placed = rows.stream().anyMatch(row -> row.assignment() != null);
+        boolean connected = host.replicas().hasEffects() && !selection.isSingle();
+        if (!placed && (!connected || rows.size() == 1)) {
+            rows.forEach(this::requireNotStopped);
+        }
+        if (placed || host.replicas().areChanging()) {
             try (HostClient hosts = openClient()) {
-                hosts.backup(head.groups(), out);
+                hosts.backup(selection, out);
             }
-        } else if (host.replicas().hasEffects() && head.groups().size() > 1) {
-            host.backupAtOneMoment(catalogue, head, out);
+        } else if (connected) {
+            host.backupAtOneMoment(catalogue, selection, out);
         } else {
             head.write(
                     (name, target) -> backupGroup(name, catalogue.require(name).id(), target), out);
+        }
+    }
+
+    private void requireNotStopped(GroupRow row) {
+        ReplicaSlot slot = host.replicas().slot(row.name(), row.id());
+        if (slot != null && slot.status().hasFailed()) {
+            throw notRunning(row.name());
         }
     }
 
@@ -373,15 +378,19 @@ public final class RaftHost implements AutoCloseable {
         ReplicaSlot slot = host.replicas().slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.running();
         if (engine == null) {
-            throw new RaftException(
-                    RaftException.Kind.STOPPED,
-                    RaftException.Certainty.NOT_DONE,
-                    null,
-                    "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient. "
-                            + HostBackup.LEAVE_OUT,
-                    null);
+            throw notRunning(name);
         }
         new Raft<>(engine, true).backup(out);
+    }
+
+    private static RaftException notRunning(String name) {
+        return new RaftException(
+                RaftException.Kind.STOPPED,
+                RaftException.Certainty.NOT_DONE,
+                null,
+                "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient. "
+                        + HostBackup.LEAVE_OUT,
+                null);
     }
 
     /** This host's id. */

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.HostBackup;
@@ -16,6 +17,7 @@ import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.directory.StoredHost;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
@@ -37,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -58,7 +61,7 @@ public final class StoppedHost implements AutoCloseable {
     /** A backup that is to be restored. Its stream stays open. */
     public static final class Source {
         private interface Addition {
-            void to(HostRestore restore, World world, boolean publishes) throws IOException, StartException;
+            void to(HostRestore restore, World world, HostRestore.Options options) throws IOException, StartException;
         }
 
         private final Addition addition;
@@ -69,7 +72,7 @@ public final class StoppedHost implements AutoCloseable {
 
         /** The groups in a backup of a host, with the names and types that they had. */
         public static Source host(InputStream backup) {
-            return new Source((restore, world, publishes) -> restore.addHost(backup, publishes));
+            return new Source((restore, world, options) -> restore.addHost(backup, options));
         }
 
         /**
@@ -78,13 +81,23 @@ public final class StoppedHost implements AutoCloseable {
          */
         public static Source group(String name, GroupType<?, ?, ?> type, InputStream backup) {
             GroupNames.require("name", name);
-            return new Source((restore, world, publishes) ->
-                    restore.addGroup(name, traitsOf(type.settings(), name, world), backup, publishes));
+            return new Source((restore, world, options) ->
+                    restore.addGroup(name, traitsOf(type.settings(), name, world), backup, options));
         }
 
         /** The same source, whose groups publish their events at once. Otherwise they wait for {@link EffectsControl#releasePublishers}. */
         public Source publishing() {
-            return new Source((restore, world, publishes) -> addition.to(restore, world, true));
+            return new Source((restore, world, options) ->
+                    addition.to(restore, world, new HostRestore.Options(true, options.lastEvents())));
+        }
+
+        /** The same source, which tells the last event of each group with effects before {@code restore} returns. */
+        public Source onLastEvent(Consumer<LastEvent> listener) {
+            Objects.requireNonNull(listener, "listener");
+            return new Source((restore, world, options) -> addition.to(
+                    restore,
+                    world,
+                    new HostRestore.Options(options.publishes(), listener.andThen(options.lastEvents()))));
         }
 
         private static GroupTraits traitsOf(TypeSettings<?, ?, ?> type, String name, World world) {
@@ -174,7 +187,7 @@ public final class StoppedHost implements AutoCloseable {
             throws StartException, IOException, StorageException {
         HostRestore restore = new HostRestore(world, revisions);
         for (Source source : sources) {
-            source.addition.to(restore, world, false);
+            source.addition.to(restore, world, new HostRestore.Options(false, last -> {}));
         }
         restore.run(path);
     }
@@ -343,11 +356,16 @@ public final class StoppedHost implements AutoCloseable {
         Version required = stored.required().max(Version.ofHosts(row.traits().onDisk()));
         Entry last = new Entry(
                 log.lastTerm(), log.lastIndex() + 1, EntryType.NORMAL, new Envelope.RequireVersion(required).encode());
+        List<Long> skipped = new SkipFiles(world.disk(), stored.directoryOf(group)).indexes();
         Backup.write(
                 BackupHead.of(world.timeMillis(), identity, file.address(), log.snapshot(), dataBytes, last.index()),
                 data,
                 sink -> {
-                    log.entries().read(log.snapshot().index() + 1, log.lastIndex(), entry -> pass(entry, sink));
+                    log.entries()
+                            .read(
+                                    log.snapshot().index() + 1,
+                                    log.lastIndex(),
+                                    entry -> pass(entry, sink.skipping(skipped)));
                     sink.accept(last);
                 },
                 out);

@@ -2,8 +2,10 @@ package dev.coracle;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
+import dev.coracle.internal.backup.Refounding;
 import dev.coracle.internal.backup.RestoredLog;
 import dev.coracle.internal.backup.SmallRevisions;
 import dev.coracle.internal.base.Ids;
@@ -14,13 +16,16 @@ import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.directory.StoredMembers;
 import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.SourceReader;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
@@ -44,6 +49,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -160,6 +166,7 @@ public final class StoppedMember implements AutoCloseable {
      * Begins a new cluster with a {@linkplain Raft#backup backup}: its first member is made in a directory, and has the id of
      * the member that wrote the backup. Start it there, and let others join it with empty directories. Clients' sessions go
      * on. The first term is chosen as by {@link #beginNewCluster}. A restore that failed or was killed can be repeated.
+     * Open the directory afterwards for its {@link #lastEvent}.
      *
      * @param backup stays open
      * @param dataDirectory missing, empty, or left by an unfinished restore
@@ -207,7 +214,7 @@ public final class StoppedMember implements AutoCloseable {
                     .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 StoppedMember member = new StoppedMember(world, directory, file, snapshots, log);
-                List<Entry> entries = member.prepareChanges();
+                List<Entry> entries = member.prepareChanges(Math.max(world.timeMillis(), head.timeMillis()));
                 member.maybeAddJump(entries, revisions, file.clusterId());
                 member.commit(entries);
             }
@@ -288,6 +295,27 @@ public final class StoppedMember implements AutoCloseable {
         return last;
     }
 
+    /**
+     * How far the member's state covers its events; empty if its commands have no effects. A restore or a recovery does not change that,
+     * so it can be asked until the member is started.
+     */
+    public Optional<LastEvent> lastEvent() throws StorageException {
+        SourceReader reader = new SourceReader();
+        EntryId snapshot = recovered.snapshot().id();
+        try {
+            if (snapshot.index() > 0) {
+                try (SnapshotStore.Source source = snapshots.open(GROUP, snapshot)) {
+                    InputStream data = source.data();
+                    reader.readSnapshot(snapshot, SnapshotHead.read(data), data);
+                }
+            }
+            forEachEntry(reader::readEntry);
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("read", directory.path(), e);
+        }
+        return reader.lastEvent();
+    }
+
     /** The ids of the cluster's members at the end of the log. */
     public List<Long> members() {
         return ids(members.state());
@@ -315,6 +343,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private void write(InputStream data, long dataBytes, OutputStream out) throws IOException, StorageException {
+        List<Long> skipped = new SkipFiles(world.disk(), directory.path()).indexes();
         Backup.write(
                 BackupHead.of(
                         world.timeMillis(),
@@ -324,7 +353,7 @@ public final class StoppedMember implements AutoCloseable {
                         dataBytes,
                         last.index()),
                 data,
-                this::forEachEntry,
+                sink -> forEachEntry(sink.skipping(skipped)),
                 out);
     }
 
@@ -336,14 +365,14 @@ public final class StoppedMember implements AutoCloseable {
      * it was. What was acknowledged and never reached this member is lost. The new cluster has another id, so that members
      * of the old one can neither join nor outvote it.
      *
-     * <p>Its first term is the time in milliseconds since 1970, and at least one above the stored term. So terms do not fall,
-     * unless this machine's clock is behind the one of an earlier restore or recovery.
+     * <p>Its first term is the time in milliseconds since 1970, and well above the stored term. So terms do not fall,
+     * unless this machine's clock is behind the one of a restore or recovery that came after these data.
      *
      * <p>Start the member as ever afterwards, and let others join it with empty directories. If this fails, it can be done
      * again.
      */
     public void beginNewCluster() throws StorageException {
-        beginCluster(prepareChanges(), newClusterId(world));
+        beginCluster(prepareChanges(world.timeMillis()), newClusterId(world));
     }
 
     /**
@@ -352,7 +381,7 @@ public final class StoppedMember implements AutoCloseable {
      * @throws StartException if that choice is refused; nothing has changed then
      */
     public void beginNewCluster(StoreRevisions revisions) throws StartException, StorageException {
-        List<Entry> entries = prepareChanges();
+        List<Entry> entries = prepareChanges(world.timeMillis());
         long clusterId = newClusterId(world);
         try {
             maybeAddJump(entries, revisions, clusterId);
@@ -403,9 +432,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /** The entries that leave this member alone, in the new cluster's first term; the log has room for them. */
-    private List<Entry> prepareChanges() throws StorageException {
-        // The old cluster may have reached terms that this member never saw, but not one for each millisecond.
-        long term = Math.max(Math.max(recovered.hardState().term(), last.term()) + 1, world.timeMillis());
+    private List<Entry> prepareChanges(long nowMillis) throws StorageException {
+        long term = Refounding.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
         for (ConfChangeV2 change : changesToBeAlone()) {
             byte[] data = NativeFormat.INSTANCE.changes().encode(change);

@@ -6,11 +6,11 @@ import static dev.coracle.Hosts.SUM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.StateMachine.PinnedState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -289,7 +289,7 @@ class CreateAndDeleteTest {
                 GroupType.of("other", group -> new Hosts.Sum(), Codec.int64(), Codec.int64());
         RaftHost host = startAlone(builder -> builder.type(SUM).type(other));
         host.create("t", SUM).join();
-        OutputStream out = new ByteArrayOutputStream() {
+        ByteArrayOutputStream out = new ByteArrayOutputStream() {
             @Override
             public void write(byte[] bytes, int offset, int length) {
                 if (size() == 0) {
@@ -300,12 +300,18 @@ class CreateAndDeleteTest {
             }
         };
 
-        assertThatThrownBy(remote ? () -> client.backup(out) : () -> host.backup(out))
-                .hasMessageContaining(remote ? "it was deleted meanwhile" : "the replica of \"t\" does not run here");
+        if (remote) {
+            client.backup(out);
+        } else {
+            host.backup(out);
+        }
+        host.delete("t").join();
+        restore(out.toByteArray());
+        assertThat(host.status("t").orElseThrow().type()).isEqualTo("sum");
     }
 
     @Test
-    void aBackupAtOneMomentDoesNotTakeASuccessorEither() throws Exception {
+    void aBackupHasASuccessorFromBeforeItsMomentWithItsOwnType() throws Exception {
         GroupType<Long, Long, Hosts.Sum> meddling = GroupType.of(
                 "meddling",
                 group -> new Hosts.Sum() {
@@ -327,8 +333,12 @@ class CreateAndDeleteTest {
         host.create("t", Scripted.TYPE).join();
         host.client("a", meddling).propose(1L).join();
 
-        assertThatThrownBy(() -> host.backup(OutputStream.nullOutputStream()))
-                .hasMessageContaining("no host that was asked runs the group \"t\"");
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        host.backup(out);
+        host.delete("t").join();
+        client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(out.toByteArray()))
+                .only("t"));
+        assertThat(host.status("t").orElseThrow().type()).isEqualTo("sum");
     }
 
     private String problems(String group) {

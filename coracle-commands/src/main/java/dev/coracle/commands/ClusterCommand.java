@@ -90,7 +90,7 @@ public final class ClusterCommand implements Runnable {
             description = {
                 "Writes a backup of a running cluster, or of a member that does not run, to a file.",
                 "",
-                "That of a running cluster has everything that was acknowledged before, and holds up nobody. That of hosts has all their groups, unless some are left out.",
+                "That of a running cluster has everything that was acknowledged before, and holds up no command. That of hosts has all their groups, unless some are left out.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = Version.class,
@@ -198,10 +198,7 @@ public final class ClusterCommand implements Runnable {
         private void backupStopped(List<StoppedHost> open, OutputStream out, BackupOptions options)
                 throws IOException, StartException, StorageException {
             if (open.size() == directories.size()) {
-                StoppedHost.backup(
-                        open,
-                        group -> options.without.stream().noneMatch(name -> GroupChoice.isMeant(group, name)),
-                        out);
+                StoppedHost.backup(open, options::wants, out);
                 return;
             }
             try (StoppedHost next = StoppedHost.open(directories.get(open.size()))) {
@@ -235,11 +232,11 @@ public final class ClusterCommand implements Runnable {
                     .hostBuilder(addresses)
                     .requestTimeout(options.timeout)
                     .open()) {
-                if (options.without.isEmpty()) {
-                    hosts.backup(out);
-                } else {
-                    hosts.backup(options.keep(GroupChoice.existing(hosts)), out);
+                if (!options.without.isEmpty()) {
+                    // Refuses a name that stands for no group.
+                    options.keep(GroupChoice.existing(hosts));
                 }
+                hosts.backupMatching(options::wants, out);
             }
         }
     }
@@ -265,6 +262,10 @@ public final class ClusterCommand implements Runnable {
 
         @Mixin
         private ClientOptions client;
+
+        boolean wants(String group) {
+            return without.stream().noneMatch(name -> GroupChoice.isMeant(group, name));
+        }
 
         List<String> keep(List<String> groups) {
             List<String> kept = new ArrayList<>(groups);
@@ -301,13 +302,15 @@ public final class ClusterCommand implements Runnable {
         return Work.run(spec, () -> {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 if (isOfHosts(in)) {
-                    StoppedHost.Source backup = StoppedHost.Source.host(in);
+                    StoppedHost.Source backup = StoppedHost.Source.host(in)
+                            .onLastEvent(spec.commandLine().getOut()::println);
                     StoppedHost.restore(
                             directory, options.revisions(), options.publishes() ? backup.publishing() : backup);
                 } else {
                     StoppedMember.restore(in, directory, options.revisions());
-                    if (options.publishes()) {
-                        try (StoppedMember restored = StoppedMember.open(directory)) {
+                    try (StoppedMember restored = StoppedMember.open(directory)) {
+                        restored.lastEvent().ifPresent(spec.commandLine().getOut()::println);
+                        if (options.publishes()) {
                             restored.releasePublishers();
                         }
                     }
@@ -368,6 +371,7 @@ public final class ClusterCommand implements Runnable {
                     "its last entry: term %s, index %d%n",
                     Long.toUnsignedString(survivor.last().term()),
                     survivor.last().index());
+            survivor.lastEvent().ifPresent(out::println);
             out.println("""
 
                     Take the survivor whose last entry has the highest term and, with equal terms, the highest index.

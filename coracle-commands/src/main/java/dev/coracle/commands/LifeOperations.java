@@ -116,7 +116,7 @@ final class LifeOperations {
             out.println(plan.text());
             out.flush();
             Confirmation.require("The other replicas are dropped for good.", "the group's name", group, yes);
-            GroupRecovery done = RunningCluster.await(hosts.recover(group));
+            GroupRecovery done = RunningCluster.await(hosts.recover(group, out::println));
             if (!done.equals(plan)) {
                 out.println("the replicas have changed meanwhile: " + done.text());
             }
@@ -160,7 +160,7 @@ final class LifeOperations {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 GroupRestore restore = ClusterCommand.isOfHosts(in) ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
-                restore = restore.revisions(options.revisions());
+                restore = restore.revisions(options.revisions()).onLastEvent(out::println);
                 List<String> restored = hosts.restore(options.publishes() ? restore.publishing() : restore);
                 out.println("restored: "
                         + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))

@@ -9,6 +9,10 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
+import dev.coracle.StateMachine.PinnedState;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Topic;
 import dev.coracle.node.StorageException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -224,6 +228,54 @@ class HostCommandsTest {
             assertThat(run("cluster", "placement", at, "--json")).as(output).isZero();
             assertThat(output).contains("{\"name\":\"audit\",\"replicas\":1,\"leader\":\"2\",\"hosts\":[\"2\"]}");
         }
+    }
+
+    private static final class Emitting implements ActiveStateMachine<String, Long> {
+        @Override
+        public Long apply(String command, Effects<String> effects) {
+            effects.emit(Topic.of("news", Codec.utf8()), command);
+            return 0L;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    @Test
+    void eachRestoreTellsTheLastEvents(@TempDir Path root) throws Exception {
+        GroupType<String, Long, Emitting> type =
+                GroupType.of("news", name -> new Emitting(), Codec.utf8(), Codec.int64());
+        try (RaftHost host = RaftHost.builder()
+                        .raftAddress("127.0.0.1:0")
+                        .dataDirectory(root.resolve("host"))
+                        .segmentBytes(1 << 20)
+                        .requestTimeout(Duration.ofSeconds(30))
+                        .group("a", type)
+                        .group("b", type)
+                        .start();
+                var single = Files.newOutputStream(root.resolve("single"))) {
+            String at = "--at=" + host.raftAddress();
+            host.client("a", type).propose("one").join();
+            host.replica("a").orElseThrow().backup(single);
+            assertThat(run("cluster", "backup", at, root + "/all", "--without=b"))
+                    .as(output)
+                    .isZero();
+
+            assertTellsOfA("cluster", "restore-groups", at, root + "/all", "--replace");
+        }
+        assertTellsOfA("cluster", "restore", root + "/all", "--data-dir=" + root + "/hosts");
+        assertTellsOfA("cluster", "restore", root + "/single", "--data-dir=" + root + "/member");
+        assertTellsOfA("cluster", "recover", root + "/member", "--yes");
+    }
+
+    private void assertTellsOfA(String... line) {
+        assertThat(run(line)).as(output).isZero();
+        assertThat(output).containsOnlyOnce("source ").contains("(a): the state has its events up to ");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.state.SkipFlag;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import java.io.DataInputStream;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
@@ -38,6 +40,11 @@ public final class Backup {
     /** Receives entries in log order. */
     public interface EntrySink {
         void accept(Entry entry) throws IOException, StorageException;
+
+        /** Gives the entries at some indexes the {@link SkipFlag} on their way here. */
+        default EntrySink skipping(List<Long> indexes) {
+            return entry -> accept(indexes.contains(entry.index()) ? SkipFlag.addTo(entry) : entry);
+        }
     }
 
     /** Supplies all entries that follow the snapshot. */

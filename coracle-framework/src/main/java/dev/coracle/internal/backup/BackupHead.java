@@ -53,6 +53,10 @@ public record BackupHead(
                 timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind);
     }
 
+    BackupHead withDataBytes(long bytes) {
+        return new BackupHead(timeMillis, clusterName, id, incarnation, address, snapshot, bytes, lastIndex, kind);
+    }
+
     BackupHead endingAt(long index) {
         return new BackupHead(timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, index, kind);
     }

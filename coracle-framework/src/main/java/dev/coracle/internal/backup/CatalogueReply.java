@@ -6,13 +6,13 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import java.util.Arrays;
 
 /**
- * The reply to {@code CallKind.CATALOGUE}. Without effects it is the catalogue alone, which clients of all releases read.
+ * The reply to {@code CallKind.CATALOGUE}. Without the flag it is the catalogue alone, which clients of all releases read.
  *
- * @param hasEffects whether a backup of several groups must be a {@link ConsistentBackup}
+ * @param needsCut whether a backup must be a {@link ConsistentBackup}, since the groups have effects, or come and go
  */
-public record CatalogueReply(CatalogueState catalogue, boolean hasEffects) {
+public record CatalogueReply(CatalogueState catalogue, boolean needsCut) {
     /** Precedes the catalogue. No catalogue has this version. */
-    private static final byte HAS_EFFECTS = (byte) 0x80;
+    private static final byte NEEDS_CUT = (byte) 0x80;
 
     /** Older clients send only the time. */
     public static byte[] request(long leftNanos) {
@@ -21,12 +21,12 @@ public record CatalogueReply(CatalogueState catalogue, boolean hasEffects) {
 
     public byte[] encode() {
         byte[] bytes = catalogue.forClients().encode();
-        return hasEffects ? new ByteWriter().int8(HAS_EFFECTS).rest(bytes).toByteArray() : bytes;
+        return needsCut ? new ByteWriter().int8(NEEDS_CUT).rest(bytes).toByteArray() : bytes;
     }
 
     public static CatalogueReply decode(byte[] bytes) throws MalformedException {
-        boolean hasEffects = bytes.length > 0 && bytes[0] == HAS_EFFECTS;
+        boolean needsCut = bytes.length > 0 && bytes[0] == NEEDS_CUT;
         return new CatalogueReply(
-                CatalogueState.decode(Arrays.copyOfRange(bytes, hasEffects ? 1 : 0, bytes.length)), hasEffects);
+                CatalogueState.decode(Arrays.copyOfRange(bytes, needsCut ? 1 : 0, bytes.length)), needsCut);
     }
 }

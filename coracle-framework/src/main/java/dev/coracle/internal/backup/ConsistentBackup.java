@@ -1,231 +1,148 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Writes a backup of groups that send each other messages, while they go on. It has no message that was received but not sent, and
- * none that was acknowledged but not received. Blocks the calling thread, and is used once.
+ * Writes a backup of groups while they send each other messages, and are created, deleted and moved. It has no message that was received
+ * but not sent, and none that was acknowledged but not received. Blocks the calling thread, and is used once.
  *
  * <ol>
- *   <li>Each group takes a snapshot, and keeps the log behind it.
- *   <li>Each group is brought to a mark that is higher than those of all snapshots. Messages and acknowledgements bring it there
- *       earlier if their sender has it.
- *   <li>A group's part is its snapshot, and its entries before that mark.
+ *   <li>Each group takes a snapshot, and keeps the log behind it. Further rounds do that for the groups that are new or have lost their part.
+ *   <li>Each group is brought to a mark that none had when the catalogue was read. Messages and acknowledgements bring it there
+ *       earlier if their sender has it. A {@link ChangeHold} is in force meanwhile.
+ *   <li>If the catalogue still has the same groups, a group's part is its snapshot, and its entries before that mark. Otherwise another
+ *       round follows, with the snapshots that there are.
  * </ol>
- *
- * <p>A group whose effects have not begun gets no mark. It confirms afterwards that they still have not.
  */
 public final class ConsistentBackup {
-    /** Nothing is written before the marks are set, so that much can be repeated. */
-    private static final int MAX_TRIES = 3;
-
+    private static final int MAX_ROUNDS = 100;
     private static final int SNAPSHOTS_AT_ONCE = 8;
 
-    /** A host that can be asked. */
-    public interface Host {
-        /** Waiting for the future lets simulated time pass. */
-        CompletableFuture<byte[]> call(CutRequest request);
-    }
+    /** Doubles with each round in which the same group does not run. */
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** Hosts of a release without effects. To a {@link CutRequest}, they answer as if they ran no group. */
-    public interface OlderHosts extends HostBackup.GroupWriter {
-        /** Whether a request has reached one. */
-        boolean exist();
-    }
+    /** A group that has changed during the backup is probably starting, and gets more. */
+    private static final int MAX_PAUSES = 7;
 
-    private record Part(Host host, boolean begun, long mark, BackupHead head) {}
+    private static final int MAX_PAUSES_IF_CHANGED = 11;
 
-    private final CatalogueState catalogue;
-    private final List<Host> hosts;
-    private final @Nullable OlderHosts older;
-    private final long number;
-    private final Map<String, Part> parts = new LinkedHashMap<>();
-    private final Set<Host> used = new LinkedHashSet<>();
+    /** Keeps a mark above those that other backups chose before a deletion, also where a host cannot tell its current one. */
+    private static final long MARKS_PER_DELETION = 1 << 20;
+
+    private final CutHosts hosts;
+    private final CatalogueState first;
+    private final GroupSelection selection;
+    private final CutParts parts;
+    private final Map<GroupRow, Integer> pauses = new HashMap<>();
+    private CatalogueState catalogue;
+    private boolean holding;
 
     /**
-     * @param older writes the groups that no newer host runs. Their effects cannot have begun, so they need no mark
+     * @param catalogue just read
      * @param number tells this backup from others on the same hosts
      */
-    public ConsistentBackup(CatalogueState catalogue, List<Host> hosts, @Nullable OlderHosts older, long number) {
-        this.catalogue = catalogue;
+    public ConsistentBackup(CutHosts hosts, CatalogueState catalogue, GroupSelection selection, long number) {
         this.hosts = hosts;
-        this.older = older;
-        this.number = number;
+        this.first = catalogue;
+        this.catalogue = catalogue;
+        this.selection = selection;
+        parts = new CutParts(hosts, number);
     }
 
-    /** The stream stays open. */
-    public void write(HostBackup head, OutputStream out) throws IOException, StorageException {
+    /** Writes a {@link HostBackup}. The stream stays open. */
+    public void write(OutputStream out) throws IOException, StorageException {
+        try (parts) {
+            cut().write(parts::write, out);
+        }
+    }
+
+    /** Writes the {@link Backup} of the only group. */
+    public void writeGroup(OutputStream out) throws IOException, StorageException {
+        try (parts) {
+            parts.write(cut().groups().get(0), out);
+        }
+    }
+
+    private HostBackup cut() throws IOException {
         try {
-            cut(head.groups());
-            head.write(this::writeGroup, out);
+            HostBackup head = selection.headOf(catalogue);
+            int lastMissing = Integer.MAX_VALUE;
+            for (int round = 0; round < MAX_ROUNDS; round++) {
+                List<GroupRow> missing = head.groups().stream()
+                        .filter(group -> !parts.has(group))
+                        .map(catalogue::require)
+                        .toList();
+                if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
+                    return head;
+                }
+                // Changes go on for as long as the rounds gain on them.
+                holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
+                lastMissing = missing.size();
+                renewHold();
+                head = readAgain();
+            }
+            throw new IOException("the groups have changed during each of " + MAX_ROUNDS
+                    + " tries to back them up at one moment. Upgrade all hosts, or take the backup again");
         } finally {
-            List<CompletableFuture<byte[]>> closing = used.stream()
-                    .map(host -> send(host, CutRequest.Step.CLOSE, "", 0))
-                    .toList();
-            for (CompletableFuture<byte[]> reply : closing) {
-                try {
-                    FetchedData.await(reply);
-                } catch (IOException e) {
-                    // The host lets the backup expire.
-                }
+            if (holding) {
+                parts.tell(hosts.ids(), CutRequest.Step.RESUME);
             }
         }
     }
 
-    private void cut(List<String> groups) throws IOException {
-        for (int tries = 1; ; tries++) {
-            parts.clear();
-            for (int first = 0; first < groups.size(); first += SNAPSHOTS_AT_ONCE) {
-                open(groups.subList(first, Math.min(groups.size(), first + SNAPSHOTS_AT_ONCE)));
-            }
-            try {
-                mark(
-                        true,
-                        1 + parts.values().stream().mapToLong(Part::mark).max().orElse(0));
-                mark(false, 0);
-                return;
-            } catch (IOException e) {
-                if (tries == MAX_TRIES) {
-                    throw e;
-                }
-            }
+    private void renewHold() {
+        if (holding) {
+            parts.tell(hosts.ids(), CutRequest.Step.HOLD);
         }
     }
 
-    /** Only a host that does not run a group is passed over: a snapshot may be what stops a replica. */
-    private void open(List<String> groups) throws IOException {
-        List<String> missing = new ArrayList<>(groups);
-        for (int i = 0; i < hosts.size() && !missing.isEmpty(); i++) {
-            Host host = hosts.get(i);
-            used.add(host);
-            renewAllBut(host);
-            Map<String, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
-            missing.forEach(group -> replies.put(
-                    group,
-                    send(
-                            host,
-                            CutRequest.Step.OPEN,
-                            group,
-                            catalogue.require(group).id())));
-            for (Map.Entry<String, CompletableFuture<byte[]>> reply : replies.entrySet()) {
-                ByteReader in = await(reply.getKey(), reply.getValue());
-                try {
-                    if (in.hasMore()) {
-                        parts.put(
-                                reply.getKey(),
-                                new Part(host, in.bool("begun"), in.int64("mark"), BackupHead.decode(in.rest())));
-                        missing.remove(reply.getKey());
-                    }
-                } catch (MalformedException e) {
-                    throw failed(reply.getKey(), e);
-                }
-            }
-        }
-        if (!missing.isEmpty() && (older == null || !older.exist())) {
-            throw new IOException(
-                    "no host that was asked runs the group \"" + missing.get(0) + "\". " + HostBackup.LEAVE_OUT);
-        }
-    }
-
-    private void mark(boolean begun, long mark) throws IOException {
-        Map<String, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
-        parts.forEach((group, part) -> {
-            if (part.begun == begun) {
-                replies.put(group, send(part.host, CutRequest.Step.MARK, group, mark));
-            }
-        });
-        for (Map.Entry<String, CompletableFuture<byte[]>> reply : replies.entrySet()) {
-            String group = reply.getKey();
-            Part part = Objects.requireNonNull(parts.get(group));
-            try {
-                parts.put(
-                        group,
-                        new Part(
-                                part.host,
-                                begun,
-                                mark,
-                                part.head.endingAt(
-                                        await(group, reply.getValue()).int64("lastIndex"))));
-            } catch (MalformedException e) {
-                throw failed(group, e);
-            }
-        }
-    }
-
-    private void writeGroup(String group, OutputStream out) throws IOException, StorageException {
-        Part part = parts.get(group);
-        if (part == null) {
-            Objects.requireNonNull(older).write(group, out);
-            return;
-        }
-        String kind = Objects.requireNonNull(catalogue.group(group)).traits().kind();
-        InputStream data = new FetchedData(
-                part.head.dataBytes(),
-                () -> fetch(part, CutRequest.Step.DATA, group).rest());
-        Backup.write(
-                part.head.withKind(kind),
-                data,
-                sink -> {
-                    try {
-                        for (ByteReader page = fetch(part, CutRequest.Step.ENTRIES, group);
-                                page.hasMore();
-                                page = fetch(part, CutRequest.Step.ENTRIES, group)) {
-                            while (page.hasMore()) {
-                                sink.accept(EtcdCodec.INSTANCE.entries().decode(page.bytes("entry")));
-                            }
-                        }
-                    } catch (MalformedException | CodecException e) {
-                        throw failed(group, e);
-                    }
-                },
-                out);
-    }
-
-    private ByteReader fetch(Part part, CutRequest.Step step, String group) throws IOException {
-        renewAllBut(part.host);
-        return await(group, send(part.host, step, group, 0));
-    }
-
-    private void renewAllBut(Host busy) {
-        for (Host host : used) {
-            if (!host.equals(busy)) {
-                var unused = send(host, CutRequest.Step.RENEW, "", 0);
-            }
-        }
-    }
-
-    private CompletableFuture<byte[]> send(Host host, CutRequest.Step step, String group, long mark) {
-        return host.call(new CutRequest(step, number, group, mark));
-    }
-
-    private static ByteReader await(String group, CompletableFuture<byte[]> reply) throws IOException {
+    private HostBackup readAgain() throws IOException {
+        catalogue = hosts.readCatalogue();
+        parts.follow(catalogue);
         try {
-            return new ByteReader(FetchedData.await(reply));
-        } catch (IOException e) {
-            throw failed(group, e);
+            return selection.headOf(catalogue);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("a group was deleted meanwhile: " + e.getMessage(), e);
         }
     }
 
-    private static IOException failed(String group, Exception cause) {
-        return new IOException(
-                "the backup of group \"" + group + "\" failed: " + cause.getMessage() + ". " + HostBackup.LEAVE_OUT,
-                cause);
+    /** Returns whether each of the groups has its part now. */
+    private boolean maybeOpen(List<GroupRow> rows) throws IOException {
+        for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
+            if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
+                // A deletion must not cost the later groups their turn, or a long round would never end.
+                parts.requireExplained(hosts.readCatalogue());
+            }
+            renewHold();
+        }
+        GroupRow absent =
+                rows.stream().filter(row -> !parts.has(row.name())).findFirst().orElse(null);
+        if (absent == null || hosts.older() != null) {
+            return true;
+        }
+        int count = pauses.merge(absent, 1, Integer::sum);
+        if (count > (absent.equals(first.group(absent.name())) ? MAX_PAUSES : MAX_PAUSES_IF_CHANGED)) {
+            throw new IOException(
+                    "no host that was asked runs the group \"" + absent.name() + "\". " + HostBackup.LEAVE_OUT);
+        }
+        FetchedData.await(hosts.pause(PAUSE_NANOS << (count - 1)));
+        return false;
+    }
+
+    /** Returns whether the parts are of one moment now. Those without effects have met no other group. */
+    private boolean maybeMark() throws IOException {
+        long deleted = catalogue.deleted();
+        return (holding || !parts.haveEffects())
+                && parts.maybeProbe(deleted)
+                && parts.maybeMark(Math.max(parts.highestMark() + 1, deleted * MARKS_PER_DELETION))
+                && (!parts.haveEffects() || selection.isUnchanged(catalogue, hosts.readCatalogue()));
     }
 }

@@ -10,14 +10,15 @@ import java.util.stream.Stream;
  *
  * @param backup chosen by the client; the same in all steps
  * @param group empty for the steps that concern all groups
- * @param mark for {@link Step#MARK}. For {@link Step#OPEN} it is the id of the group, or 0 for whichever has the name; otherwise 0
+ * @param mark for {@link Step#MARK}. For {@link Step#OPEN} it is the id of the group, or 0 for whichever has the name. For {@link
+ *     Step#PROBE} it is the number of deleted groups; otherwise 0
  */
 public record CutRequest(Step step, long backup, String group, long mark) {
     /** Their names travel. */
     public enum Step {
         /** Opens a new snapshot. The reply is empty if the replica does not run; otherwise: has begun, mark, {@link BackupHead}. */
         OPEN,
-        /** The reply is the index of the last entry before the mark. With the mark 0, it confirms that effects have not begun. */
+        /** The reply is the index of the part's last entry. With the mark 0, it confirms that effects have not begun. */
         MARK,
         /** The reply is the next piece of the snapshot; a short one is the last. */
         DATA,
@@ -25,7 +26,12 @@ public record CutRequest(Step step, long backup, String group, long mark) {
         ENTRIES,
         /** Keeps the backup from expiring. */
         RENEW,
-        CLOSE
+        CLOSE,
+        /** Begins or renews a {@link ChangeHold}. Release 4d560711 lacks this step and the following. */
+        HOLD,
+        RESUME,
+        /** Lets the group take back its messages to deleted groups. The reply is current: has begun, mark. */
+        PROBE
     }
 
     public byte[] encode() {

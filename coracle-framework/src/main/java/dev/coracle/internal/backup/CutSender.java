@@ -7,11 +7,13 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogHolds;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -43,10 +45,13 @@ public final class CutSender implements AutoCloseable {
         final BackupSource.Opened snapshot;
         final InputStream data;
 
-        /** The entries to send are those from the first up to and including the last. */
+        /** The entries to send are those from the first up to and including the last, and then one that requires the hosts' version. */
         long first;
 
         long last;
+
+        /** That of the entry before the first. */
+        long term;
 
         Part(CutSource source, LogHolds.Hold hold, BackupSource.Opened snapshot) {
             this.source = source;
@@ -55,6 +60,7 @@ public final class CutSender implements AutoCloseable {
             data = snapshot.source().data();
             last = snapshot.head().lastIndex();
             first = last + 1;
+            term = snapshot.head().snapshot().term();
             hold.beginAt(first);
         }
     }
@@ -71,6 +77,7 @@ public final class CutSender implements AutoCloseable {
     }
 
     private final BiFunction<String, Long, @Nullable CutSource> sources;
+    private final ChangeHold changes;
     private final Timing timing;
     private final World.Worker worker;
     private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
@@ -85,8 +92,13 @@ public final class CutSender implements AutoCloseable {
      * @param sources takes the name and the id of a group, and gives null if its replica does not run
      * @param worker may wait for the disk
      */
-    public CutSender(BiFunction<String, Long, @Nullable CutSource> sources, Timing timing, World.Worker worker) {
+    public CutSender(
+            BiFunction<String, Long, @Nullable CutSource> sources,
+            ChangeHold changes,
+            Timing timing,
+            World.Worker worker) {
         this.sources = sources;
+        this.changes = changes;
         this.timing = timing;
         this.worker = worker;
     }
@@ -136,6 +148,23 @@ public final class CutSender implements AutoCloseable {
                 reply.done(entries);
             }
             case RENEW -> reply.done(new byte[0]);
+            case HOLD -> {
+                changes.hold(request.backup());
+                reply.done(new byte[0]);
+            }
+            case RESUME -> {
+                changes.release(request.backup());
+                reply.done(new byte[0]);
+            }
+            case PROBE -> {
+                CutSource source = partOf(cut, request).source;
+                long deadlineNanos = timing.requestDeadlineNanos();
+                source.catchUp(
+                        deadlineNanos,
+                        Replies.onDone(
+                                reply,
+                                index -> worker.execute(() -> probe(source, request.mark(), deadlineNanos, reply))));
+            }
             case CLOSE -> {
                 end(request.backup());
                 reply.done(new byte[0]);
@@ -187,9 +216,11 @@ public final class CutSender implements AutoCloseable {
         Consumer<Failure> onFailure = failure -> {
             cut.opening.decrementAndGet();
             hold.close();
+            worker.execute(source.releaseFiles());
             reply.failed(failure);
         };
-        Consumer<BackupSource.Opened> onOpened = snapshot -> {
+        Consumer<BackupSource.Opened> onOpened = opened -> {
+            BackupSource.Opened snapshot = RequiringSource.original(opened);
             release(cut.parts.put(group, new Part(source, hold, snapshot)));
             cut.usedNanos = timing.nanoTime();
             cut.opening.decrementAndGet();
@@ -197,10 +228,10 @@ public final class CutSender implements AutoCloseable {
                 release(cut, group);
             }
             // Both are read after the snapshot, so they are at least what it has.
-            reply.done(new ByteWriter()
-                    .bool(source.effects().origin().hasBegun())
-                    .int64(source.effects().mark())
-                    .rest(snapshot.head().encode())
+            reply.done(markOf(source)
+                    .rest(snapshot.head()
+                            .endingAt(snapshot.head().lastIndex() + 1)
+                            .encode())
                     .toByteArray());
         };
         source.snapshots()
@@ -208,6 +239,23 @@ public final class CutSender implements AutoCloseable {
                         timing.nanoTime() + SNAPSHOT_NANOS,
                         Replies.of(onOpened, onFailure),
                         unreadable -> onFailure.accept(Replies.refused(String.valueOf(unreadable.getMessage()))));
+    }
+
+    private static ByteWriter markOf(CutSource source) {
+        return new ByteWriter()
+                .bool(source.effects().origin().hasBegun())
+                .int64(source.effects().mark());
+    }
+
+    /** A restored group would leave its messages to a deleted group to the operator. After the deadline, that is better than no backup. */
+    private void probe(CutSource source, long deleted, long deadlineNanos, Reply<byte[]> reply) {
+        if (source.addresses().hasSwept(deleted)
+                || source.node().hasStopped()
+                || timing.nanoTime() - deadlineNanos >= 0) {
+            reply.done(markOf(source).toByteArray());
+        } else {
+            worker.schedule(() -> probe(source, deleted, deadlineNanos, reply), timing.tickNanos() / 5);
+        }
     }
 
     private void mark(Part part, long mark, Reply<byte[]> reply) {
@@ -220,7 +268,7 @@ public final class CutSender implements AutoCloseable {
                             : effects.lastIndexBefore(mark);
                     if (last.isPresent()) {
                         part.last = last.getAsLong();
-                        reply.done(ByteWriter.bytesOf(part.last));
+                        reply.done(ByteWriter.bytesOf(part.last + 1));
                     } else {
                         reply.failed(
                                 Replies.refused("its effects have just begun, or its replica has received a snapshot"));
@@ -240,10 +288,14 @@ public final class CutSender implements AutoCloseable {
             if (entries.isEmpty()) {
                 throw new IOException(
                         "entry " + part.first
-                                + " is gone, since the replica has stopped, has received a snapshot, or has a full disk: start the backup again");
+                                + " is gone, since the replica was restarted, has received a snapshot, or has a full disk: start the backup again");
             }
             entries.forEach(entry -> out.bytes(EtcdCodec.INSTANCE.entries().encode(entry)));
             part.first += entries.size();
+            part.term = entries.get(entries.size() - 1).term();
+        } else if (part.first == part.last + 1) {
+            byte[] data = new Envelope.RequireVersion(part.source.required().get()).encode();
+            out.bytes(EtcdCodec.INSTANCE.entries().encode(new Entry(part.term, part.first++, EntryType.NORMAL, data)));
         }
         return out.toByteArray();
     }
@@ -268,6 +320,7 @@ public final class CutSender implements AutoCloseable {
             } catch (IOException e) {
                 LOG.warn("closing a snapshot failed: {}", e.toString());
             }
+            part.source.releaseFiles().run();
         }
     }
 

@@ -2,20 +2,28 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.Route;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.LogHolds;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 
-/** One replica as a part of a {@link ConsistentBackup}: a snapshot, and the entries from there up to a mark. Thread-safe. */
+/**
+ * One replica as a part of a {@link ConsistentBackup}: a snapshot, and the entries from there up to a mark. Thread-safe.
+ *
+ * @param required the version that the hosts require, which the group's own entries may not record
+ * @param releaseFiles called once. Until then the replica's files stay, even if it is moved away or deleted
+ */
 public record CutSource(
         BackupSource snapshots,
         LogHolds holds,
@@ -23,7 +31,10 @@ public record CutSource(
         Control control,
         Route route,
         NodeSlot node,
-        Log log) {
+        Log log,
+        AddressBook addresses,
+        Supplier<Version> required,
+        Runnable releaseFiles) {
     /** Reads applied entries from the range [low, high). Returns none if they are gone. */
     public interface Log {
         List<Entry> read(long low, long high, long maxBytes) throws StorageException;

@@ -43,11 +43,6 @@ public record HostBackup(List<Declaration> declarations, List<String> groups) {
         void write(String group, OutputStream out) throws IOException, StorageException;
     }
 
-    /** The header for all groups of a catalogue. */
-    public static HostBackup of(CatalogueState catalogue) {
-        return of(catalogue, catalogue.groups().keySet());
-    }
-
     /**
      * The header for some groups.
      *

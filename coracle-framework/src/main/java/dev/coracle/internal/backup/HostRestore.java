@@ -3,6 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
@@ -36,12 +37,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Founds a cluster of one host from backups. Used once: add the backups, then {@link #run}. */
 public final class HostRestore {
@@ -57,8 +59,15 @@ public final class HostRestore {
     /** The stream of each group, in the order of reading. Groups may share a stream. */
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
-    /** The groups whose publishers are released. */
-    private final Set<String> publishing = new HashSet<>();
+    private final Map<String, Options> options = new HashMap<>();
+
+    /**
+     * What the caller wants for the groups of one backup.
+     *
+     * @param publishes whether their publishers are released
+     * @param lastEvents is called when the restore is complete
+     */
+    public record Options(boolean publishes, Consumer<LastEvent> lastEvents) {}
 
     public HostRestore(World world, StoreRevisions revisions) {
         this.world = world;
@@ -66,20 +75,20 @@ public final class HostRestore {
     }
 
     /** Adds the groups of a {@link HostBackup}, and reads its header. */
-    public void addHost(InputStream backup, boolean publishes) throws IOException, StartException {
+    public void addHost(InputStream backup, Options wanted) throws IOException, StartException {
         HostBackup head = HostBackup.read(backup);
         for (Declaration declared : head.declarations()) {
             declare(declared);
         }
         for (String group : head.groups()) {
-            add(group, backup, publishes);
+            add(group, backup, wanted);
         }
     }
 
     /** Adds a single group with its {@link Backup}. */
-    public void addGroup(String name, GroupTraits traits, InputStream backup, boolean publishes) throws StartException {
+    public void addGroup(String name, GroupTraits traits, InputStream backup, Options wanted) throws StartException {
         declare(new Declaration(name, 0, traits, 0));
-        add(name, backup, publishes);
+        add(name, backup, wanted);
     }
 
     private void declare(Declaration declared) throws StartException {
@@ -90,10 +99,8 @@ public final class HostRestore {
         }
     }
 
-    private void add(String group, InputStream backup, boolean publishes) throws StartException {
-        if (publishes) {
-            publishing.add(group);
-        }
+    private void add(String group, InputStream backup, Options wanted) throws StartException {
+        options.put(group, wanted);
         if (streams.putIfAbsent(group, backup) != null) {
             throw refused("the group \"" + group + "\" is in two backups: leave one out");
         }
@@ -114,22 +121,25 @@ public final class HostRestore {
             throw refused(refusal);
         }
 
+        List<Runnable> reports = new ArrayList<>();
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
             Version required = Version.ofHosts(false);
-            SharedLogOptions options = SharedLogOptions.of(
+            SharedLogOptions logOptions = SharedLogOptions.of(
                     WalOptions.DEFAULTS, world.threads().heap().maxBytes());
-            try (HostStorage files = new HostStorage(world.disk(), path, options)) {
+            try (HostStorage files = new HostStorage(world.disk(), path, logOptions)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
                 Backup.Reader reader = first;
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
                     GroupRow row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
                     try {
-                        Version needed = writer.restore(
-                                row,
-                                reader == null ? new Backup.Reader(next.getValue()) : reader,
-                                publishing.contains(row.name()));
+                        Options wanted = Objects.requireNonNull(options.get(row.name()));
+                        RestoredLog restored = writer.restore(
+                                row, reader == null ? new Backup.Reader(next.getValue()) : reader, wanted.publishes());
+                        reports.add(
+                                () -> Optional.ofNullable(restored.lastEvent()).ifPresent(wanted.lastEvents()));
+                        Version needed = restored.required();
                         required = required.max(new Version(needed.level(), false, needed.application()));
                     } catch (IOException e) {
                         throw new IOException("group \"" + row.name() + "\" cannot be restored: " + e, e);
@@ -137,7 +147,7 @@ public final class HostRestore {
                     reader = null;
                 }
                 Bytes details = MemberContext.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
-                EntryId last = writer.found(root, new EntryId(0, 0), details, required);
+                EntryId last = writer.found(root, new EntryId(0, 0), origin, details, required);
                 byte[] command = Envelope.wrap(CatalogueCommand.CODEC.encode(declare));
                 writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
                 root.syncCommit();
@@ -148,6 +158,7 @@ public final class HostRestore {
             directory.setClusterFile(RestoredLog.clusterFile(origin, clusterId, origin.clusterName(), id, Kinds.HOST)
                     .withFloor(required));
         }
+        reports.forEach(Runnable::run);
     }
 
     private void requireComplete() throws StartException {
@@ -178,8 +189,8 @@ public final class HostRestore {
     /** Writes the logs of the host with an id, which is also its member id in each group. */
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
-        /** Writes a group's replica, and returns the version that its backup requires. */
-        Version restore(GroupRow row, Backup.Reader reader, boolean publishes)
+        /** Writes a group's replica. */
+        RestoredLog restore(GroupRow row, Backup.Reader reader, boolean publishes)
                 throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();
             GroupTraits traits = row.traits();
@@ -193,19 +204,20 @@ public final class HostRestore {
             RestoredLog.Snapshots store = RestoredLog.Snapshots.of(snapshots, log);
             RestoredLog restored =
                     group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
-            EntryId last = found(log, restored.last(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+            EntryId last = found(log, restored.last(), reader.head(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
             if (small != null) {
 
                 commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
             } else if (publishes) {
                 group.release(restored, last, row.clusterId());
             }
-            return restored.required();
+            return restored;
         }
 
-        EntryId found(LogStore log, EntryId last, Bytes details, Version required)
+        EntryId found(LogStore log, EntryId last, BackupHead backup, Bytes details, Version required)
                 throws IOException, StorageException {
-            return new Refounding(id, entry -> commit(log, entry)).found(last, world.timeMillis(), details, required);
+            return new Refounding(id, entry -> commit(log, entry))
+                    .found(last, Math.max(world.timeMillis(), backup.timeMillis()), details, required);
         }
 
         /** Appends an entry as committed, so that housekeeping can move it out of memory. */

@@ -36,6 +36,17 @@ import java.util.stream.Stream;
 public record Refounding(long id, Backup.EntrySink log) {
     private static final long READ_BYTES = 1 << 20;
 
+    /** For elections after the last known one. It is small, since a later restore may have only its clock to exceed the result. */
+    private static final long TERM_MARGIN = 100;
+
+    /**
+     * The first term of a restored or recovered cluster. The old one may have reached terms that are not known here, but not one for each
+     * millisecond.
+     */
+    public static long firstTerm(long knownTerm, long nowMillis) {
+        return Math.max(knownTerm + TERM_MARGIN, nowMillis);
+    }
+
     /**
      * Writes what a backup holds.
      *
@@ -64,10 +75,9 @@ public record Refounding(long id, Backup.EntrySink log) {
     }
 
     /** Begins the new cluster's first term, with this replica as the only voter. Returns the last entry. */
-    public EntryId found(EntryId last, long nowMillis, Bytes details, Version required)
+    public EntryId found(EntryId last, long lowestTerm, Bytes details, Version required)
             throws IOException, StorageException {
-        // The old cluster may have reached terms that the backup never saw, but not one for each millisecond.
-        long term = Math.max(last.term() + 1, nowMillis);
+        long term = firstTerm(last.term(), lowestTerm);
         log.accept(change(term, last.index() + 1, ConfChangeType.ADD_NODE, id, details));
         log.accept(new Entry(term, last.index() + 2, EntryType.NORMAL, new Envelope.RequireVersion(required).encode()));
         return new EntryId(term, last.index() + 2);

@@ -48,6 +48,13 @@ public final class RequiringSource implements SnapshotStore.Source {
         }
     }
 
+    /** Undoes {@link #of}, for a snapshot that entries follow: those must be applied under the version that they had. */
+    static BackupSource.Opened original(BackupSource.Opened opened) {
+        return opened.source() instanceof RequiringSource raised
+                ? new BackupSource.Opened(opened.head().withDataBytes(raised.source.size()), raised.source)
+                : opened;
+    }
+
     @Override
     public SnapshotMetadata metadata() {
         return source.metadata();

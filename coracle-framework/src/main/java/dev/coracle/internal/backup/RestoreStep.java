@@ -26,7 +26,9 @@ public enum RestoreStep {
     ABORT,
     COMMIT,
     /** Replies when the receiver's replica of a group has started from its log. */
-    AWAIT;
+    AWAIT,
+    /** The reply has the receiver's time, and the cluster id and the term of each of its replicas. Release 4d560711 lacks this step. */
+    TERMS;
 
     /**
      * What a client wants to restore.

@@ -1,8 +1,10 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.effects.state.SourceReader;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberTable;
@@ -20,14 +22,17 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a backup has put into an empty log.
  *
  * @param last the last entry, or the snapshot
  * @param required the version that the backup requires
+ * @param lastEvent null if its commands have no effects
  */
-public record RestoredLog(EntryId last, Version required) {
+public record RestoredLog(
+        EntryId last, Version required, @Nullable LastEvent lastEvent) {
     private static final long GROUP = 0;
 
     /** Takes the snapshot with which an empty log begins. */
@@ -68,12 +73,13 @@ public record RestoredLog(EntryId last, Version required) {
             throws IOException, StorageException {
         EntryId start = reader.head().snapshot().id();
         SnapshotMetadata snapshot = new SnapshotMetadata(start.index(), start.term(), ConfState.ofVoters(id));
+        SourceReader source = new SourceReader();
         Version[] required = {Version.NONE};
         if (snapshot.index() > 0) {
             InputStream data = reader.data();
             SnapshotHead head = SnapshotHead.read(data);
             required[0] = head.table().required();
-            snapshots.write(snapshot, head.with(members.apply(head.table())), data);
+            snapshots.write(snapshot, head.with(members.apply(head.table())), source.readSnapshot(start, head, data));
         }
         long[] term = {snapshot.term()};
         reader.readEntries(entry -> {
@@ -81,9 +87,13 @@ public record RestoredLog(EntryId last, Version required) {
             boolean change = entry.type() != EntryType.NORMAL;
             Entry kept = change ? new Entry(entry.term(), entry.index(), EntryType.NORMAL, null) : entry;
             entries.accept(kept);
+            source.readEntry(kept);
             required[0] = required[0].max(Envelope.RequireVersion.in(kept.data()));
         });
-        return new RestoredLog(new EntryId(term[0], reader.head().lastIndex()), required[0]);
+        return new RestoredLog(
+                new EntryId(term[0], reader.head().lastIndex()),
+                required[0],
+                source.lastEvent().orElse(null));
     }
 
     /** The cluster file for a member at a backup's address, alone in a new cluster. */

@@ -3,8 +3,10 @@ package dev.coracle.internal.client;
 import dev.coracle.Member;
 import dev.coracle.internal.backup.CatalogueReply;
 import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.CutHosts;
 import dev.coracle.internal.backup.CutRequest;
 import dev.coracle.internal.backup.FetchedData;
+import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
@@ -19,27 +21,30 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Fetches one backup of hosted groups. Blocks the calling thread. */
 public final class HostBackups {
     private final OperatorCalls calls;
     private final CatalogueState catalogue;
 
+    /** The hosts as of the last read of the catalogue, beginning with the one that was asked. */
+    private final Map<Long, String> addresses = new LinkedHashMap<>();
+
     /** The addresses of the hosts, beginning with the one that delivered last. */
     private final List<String> hosts = new ArrayList<>();
 
-    /** Whether groups may have sent each other messages. */
-    private final boolean hasEffects;
+    private final boolean needsCut;
 
     private final long number;
-
-    /** The addresses of the hosts that have not known a {@link CutRequest}. */
-    private final Set<String> older = ConcurrentHashMap.newKeySet();
 
     /**
      * Asks for the hosts and their groups.
@@ -48,23 +53,39 @@ public final class HostBackups {
      */
     public HostBackups(OperatorCalls calls, long number) throws IOException {
         this.number = number;
-        Duration timeout = calls.timeout();
         this.calls = calls;
+        CatalogueReply reply = read();
+        catalogue = reply.catalogue();
+        needsCut = reply.needsCut();
+        hosts.addAll(addresses.values());
+    }
+
+    private CatalogueReply read() throws IOException {
+        Duration timeout = calls.timeout();
         MembersReply found = await("finding a host", calls.run(timeout, calls::find));
         byte[] request = CatalogueReply.request(Attempt.forwardedTimeout(timeout.toNanos()));
+
         CatalogueReply reply = await(
                 "reading the list of groups",
                 calls.run(
                         timeout,
                         () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
                                 .thenApply(Calls.decoding(found.address(), CatalogueReply::decode))));
-        catalogue = reply.catalogue();
-        hasEffects = reply.hasEffects();
-        hosts.add(found.address());
-        found.list().members().stream()
-                .map(Member::address)
-                .filter(address -> !address.equals(found.address()))
-                .forEach(hosts::add);
+        addresses.clear();
+        addresses.put(idOf(found), found.address());
+        found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
+        return reply;
+    }
+
+    /** The client may reach a host under another address than the hosts do, as through a tunnel. */
+    private long idOf(MembersReply found) throws IOException {
+        for (Member host : found.list().members()) {
+            if (host.address().equals(found.address())) {
+                return host.id();
+            }
+        }
+        return await("asking a host for its id", calls.hostStatus(found.address()))
+                .id();
     }
 
     private <T> T await(String step, CompletableFuture<T> answer) throws IOException {
@@ -78,63 +99,97 @@ public final class HostBackups {
         }
     }
 
-    public void writeAll(OutputStream out) throws IOException {
-        write(catalogue.groups().keySet(), out);
-    }
-
-    public void write(Collection<String> groups, OutputStream out) throws IOException {
+    public void write(GroupSelection selection, OutputStream out) throws IOException {
         try {
-            HostBackup head = HostBackup.of(catalogue, groups);
-            if (hasEffects && head.groups().size() > 1) {
-                new ConsistentBackup(catalogue, answeringHosts(), new Older(), number).write(head, out);
+            if (needsCut) {
+                new ConsistentBackup(new Remote(), catalogue, selection, number).write(out);
             } else {
-                head.write(this::writeGroup, out);
+                selection.headOf(catalogue).write(this::fetchGroup, out);
             }
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    private List<ConsistentBackup.Host> answeringHosts() {
-        List<ConsistentBackup.Host> found = new ArrayList<>();
-        for (CompletableFuture<MembersReply> reply :
-                hosts.stream().map(calls::ask).toList()) {
+    public void writeGroup(String group, OutputStream out) throws IOException {
+        try {
+            if (needsCut && catalogue.group(group) != null) {
+                new ConsistentBackup(new Remote(), catalogue, GroupSelection.of(List.of(group)), number)
+                        .writeGroup(out);
+            } else {
+                fetchGroup(group, out);
+            }
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private final class Remote implements CutHosts {
+        /** Each host is asked once, so that a silent one costs one timeout. */
+        private final Map<Long, CompletableFuture<MembersReply>> greetings = new HashMap<>();
+
+        /** The addresses of the hosts that know no {@link CutRequest} at all. */
+        private final Set<String> older = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public CatalogueState readCatalogue() throws IOException {
+            return read().catalogue();
+        }
+
+        @Override
+        public List<Long> ids() {
+            addresses.forEach((id, address) -> {
+                if (!greetings.containsKey(id)) {
+                    greetings.put(id, calls.ask(address));
+                }
+            });
+            return List.copyOf(addresses.keySet());
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(long host, CutRequest request) {
+            MembersReply greeted;
             try {
-                found.add(hostAt(FetchedData.await(reply)));
+                greeted = FetchedData.await(Objects.requireNonNull(greetings.get(host)));
             } catch (IOException e) {
                 // Another host may run its groups.
+                return CompletableFuture.completedFuture(new byte[0]);
             }
+            return call(greeted, request);
         }
-        return found;
-    }
 
-    private ConsistentBackup.Host hostAt(MembersReply host) {
-        return request -> calls.run(
-                OperatorCalls.SNAPSHOT_TIMEOUT,
-                () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode())
-                        .exceptionallyCompose(error -> {
-                            if (!Calls.isUnknownKind(CallKind.GROUP_CUT, Calls.text(error))) {
-                                return CompletableFuture.failedFuture(error);
-                            }
-                            older.add(host.address());
-                            return CompletableFuture.completedFuture(new byte[0]);
-                        }));
-    }
+        private CompletableFuture<byte[]> call(MembersReply host, CutRequest request) {
+            return calls.run(
+                    OperatorCalls.SNAPSHOT_TIMEOUT,
+                    () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode())
+                            .exceptionallyCompose(error -> {
+                                if (!Calls.isUnknownKind(CallKind.GROUP_CUT, Calls.text(error))) {
+                                    return CompletableFuture.failedFuture(error);
+                                }
+                                if (request.step() == CutRequest.Step.OPEN || request.step() == CutRequest.Step.RENEW) {
+                                    older.add(host.address());
+                                }
+                                return CompletableFuture.completedFuture(new byte[0]);
+                            }));
+        }
 
-    private final class Older implements ConsistentBackup.OlderHosts {
         @Override
-        public boolean exist() {
-            return !older.isEmpty();
+        public CompletableFuture<?> pause(long nanos) {
+            return calls.pause(nanos);
+        }
+
+        @Override
+        public HostBackup.@Nullable GroupWriter older() {
+            return older.isEmpty() ? null : this::fetchFromOlder;
         }
 
         /** Asks the source again afterwards, since effects could begin if it were upgraded meanwhile. */
-        @Override
-        public void write(String group, OutputStream out) throws IOException {
-            writeGroup(group, out);
+        private void fetchFromOlder(String group, OutputStream out) throws IOException {
+            fetchGroup(group, out);
             String source = hosts.get(0);
             older.remove(source);
-            FetchedData.await(hostAt(FetchedData.await(calls.ask(source)))
-                    .call(new CutRequest(CutRequest.Step.RENEW, number, "", 0)));
+            FetchedData.await(
+                    call(FetchedData.await(calls.ask(source)), new CutRequest(CutRequest.Step.RENEW, number, "", 0)));
             if (!older.contains(source)) {
                 throw new IOException(
                         "the group \"" + group + "\" has started on a newer host during the backup: take it again");
@@ -143,7 +198,7 @@ public final class HostBackups {
     }
 
     /** Only a host that does not answer, or does not run the group, is passed over: a snapshot may be what stops a replica. */
-    public void writeGroup(String group, OutputStream out) throws IOException {
+    private void fetchGroup(String group, OutputStream out) throws IOException {
         GroupRow row = catalogue.group(group);
         if (row == null) {
             throw new IOException(

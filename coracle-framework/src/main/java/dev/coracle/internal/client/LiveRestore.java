@@ -4,6 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.FetchedData;
 import dev.coracle.internal.backup.Refounding;
@@ -32,9 +33,11 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Restores groups into a running cluster; see {@link RestoreStep}. Blocks the calling thread. Used once. */
 public final class LiveRestore {
@@ -48,6 +51,8 @@ public final class LiveRestore {
     /** The keys that each host has begun to store. */
     private final Map<Long, List<Long>> keys = new TreeMap<>();
 
+    private final List<LastEvent> lastEvents = new ArrayList<>();
+    private final ReplacedTerms terms;
     private long renewedNanos;
 
     /** Asks for the hosts. */
@@ -55,6 +60,7 @@ public final class LiveRestore {
         this.calls = calls;
         this.world = world;
         hosts = await(calls.run(calls.timeout(), calls::find));
+        terms = new ReplacedTerms(calls, hosts, world);
         renewedNanos = world.clock().nanoTime();
     }
 
@@ -69,7 +75,8 @@ public final class LiveRestore {
             InputStream backups,
             List<Boolean> wanted,
             boolean publishes,
-            StoreRevisions revisions)
+            StoreRevisions revisions,
+            Consumer<LastEvent> listener)
             throws IOException {
         byte[] reply = call(0, request.write(RestoreStep.PLAN.to(0)).int64(leftNanos()));
         if (!(CatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
@@ -78,6 +85,7 @@ public final class LiveRestore {
         int version = 0;
         try {
             SmallRevisions.requireStore(revisions, plan.declarations());
+            terms.ask();
             Iterator<Founding> foundings = plan.foundings().iterator();
             for (Iterator<Boolean> each = wanted.iterator(); foundings.hasNext(); ) {
                 Backup.Reader reader = new Backup.Reader(backups);
@@ -104,6 +112,7 @@ public final class LiveRestore {
                         .to(0)
                         .bytes(CatalogueCommand.CODEC.encode(new Found(plan.declarations(), plan.foundings(), version)))
                         .int64(leftNanos()));
+        lastEvents.forEach(listener);
         for (Founding founding : plan.foundings()) {
             try {
                 call(
@@ -147,13 +156,18 @@ public final class LiveRestore {
             throw new IOException(
                     "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
         }
-        EntryId last = group.found(restored.last(), world.timeMillis(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+        EntryId last = group.found(
+                restored.last(),
+                Math.max(terms.above(founding), reader.head().timeMillis()),
+                Bytes.EMPTY,
+                Version.ofHosts(traits.onDisk()));
         if (small != null) {
             sender.accept(small.entryAfter(last, founding.clusterId(), world.timeMillis()));
         } else if (publishes) {
             group.release(restored, last, founding.clusterId());
         }
         sender.end();
+        Optional.ofNullable(restored.lastEvent()).ifPresent(lastEvents::add);
         return restored.required().application();
     }
 

@@ -8,6 +8,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StopCheck;
 import dev.coracle.Verification;
 import dev.coracle.World;
+import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
@@ -157,7 +158,7 @@ public final class OperatorCalls {
         return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), address)));
     }
 
-    private CompletableFuture<HostStatus> askHost(long clusterId, String address) {
+    CompletableFuture<HostStatus> askHost(long clusterId, String address) {
         return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
                 .thenApply(Calls.decoding(address, HostStatusCall::decode))
                 .thenApply(HostStatusCall.Content::status)
@@ -403,6 +404,15 @@ public final class OperatorCalls {
                             });
                 },
                 TimeUnit.SECONDS.toNanos(1));
+    }
+
+    /** Completes after a time. */
+    CompletableFuture<Done> pause(long nanos) {
+        return run(timeout.plusNanos(nanos), () -> {
+            CompletableFuture<Done> over = new CompletableFuture<>();
+            worker.schedule(() -> over.complete(Done.DONE), nanos);
+            return over;
+        });
     }
 
     /** Starts a request on the worker, and returns a future that may be handed to the application. */

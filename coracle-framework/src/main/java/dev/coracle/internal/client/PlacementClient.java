@@ -2,6 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.GroupRecovery;
 import dev.coracle.PlacementStatus;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
@@ -12,6 +13,7 @@ import dev.coracle.internal.status.PlacementCall;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** An operator's requests about groups and the places of their replicas. They go to the leader of the hosts if there is one, since it does the planning. */
@@ -41,8 +43,12 @@ public record PlacementClient(OperatorCalls calls) {
                 reply -> new ByteReader(reply).bool("found"));
     }
 
-    public CompletableFuture<GroupRecovery> recover(String group, boolean dryRun) {
-        return call(CallKind.RECOVER_GROUP, timed(new ByteWriter().text(group).bool(dryRun)), RecoveryCall::decode);
+    public CompletableFuture<GroupRecovery> recover(String group, boolean dryRun, Consumer<LastEvent> listener) {
+        return call(CallKind.RECOVER_GROUP, timed(new ByteWriter().text(group).bool(dryRun)), RecoveryCall::decode)
+                .thenApply(reply -> {
+                    reply.lastEvent().ifPresent(listener);
+                    return reply.plan();
+                });
     }
 
     /** Leaves the host time to fail with its own reason. */

@@ -322,6 +322,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         restoring.set("");
         stored.deleteLogsAndSnapshots();
+        new SkipFiles(Objects.requireNonNull(disk), path).clear();
     }
 
     /**

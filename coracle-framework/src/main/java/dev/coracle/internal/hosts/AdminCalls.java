@@ -78,6 +78,8 @@ record AdminCalls(long host, GroupAdmin admin, Clock clock) {
                                 RestoreStep.Request.read(in),
                                 deadline(in),
                                 CallTable.answering(responder, CatalogueCommand.CODEC::encode));
+            } else if (step == RestoreStep.TERMS) {
+                responder.answer(admin.survivors().terms());
             } else if (step != RestoreStep.COMMIT) {
                 admin.seeds().handle(step, in, done);
             } else if (CatalogueCommand.CODEC.decode(in.bytes("plan")) instanceof CatalogueCommand.Found plan) {

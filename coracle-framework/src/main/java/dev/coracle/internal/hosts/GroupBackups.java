@@ -49,6 +49,7 @@ record GroupBackups(
                     "the groups have effects, and this tool would not back them up at one moment: use that of the hosts' version");
             return;
         }
+        boolean needsCut = hasEffects || (in.hasMore() && replicas.areChanging());
         RaftNode node = root.get();
         if (node == null) {
             responder.refuse(root.notRunning().text());
@@ -57,7 +58,7 @@ record GroupBackups(
         node.read(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
                 Replies.of(
-                        index -> responder.answer(new CatalogueReply(catalogue.state(), hasEffects).encode()),
+                        index -> responder.answer(new CatalogueReply(catalogue.state(), needsCut).encode()),
                         failure -> responder.refuse(failure.text())));
     }
 

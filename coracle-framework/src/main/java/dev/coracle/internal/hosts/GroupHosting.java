@@ -195,7 +195,7 @@ final class GroupHosting implements Hosting {
                 health,
                 profile,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
-                new CutSender(replicas::cutSource, resources.timing, resources.backupWorker),
+                new CutSender(replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
                 GroupAdmin.of(
                         root.node().id(),
                         placement.editor(),

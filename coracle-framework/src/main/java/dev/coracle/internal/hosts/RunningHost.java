@@ -9,7 +9,7 @@ import dev.coracle.World;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.CutSender;
-import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -180,15 +180,15 @@ public final class RunningHost {
         return promise;
     }
 
-    /** Writes a backup of groups that may have sent each other messages. */
-    public void backupAtOneMoment(CatalogueState catalogue, HostBackup head, OutputStream out)
+    /** Writes a backup of this host's replicas, which may have sent each other messages. */
+    public void backupAtOneMoment(CatalogueState catalogue, GroupSelection selection, OutputStream out)
             throws IOException, StorageException {
-        ConsistentBackup.Host own = request -> {
-            Promise<byte[]> promise = root.requests().newPromise();
-            cuts.handle(request, root.requests().newRequest(promise, 0));
-            return promise;
-        };
-        new ConsistentBackup(catalogue, List.of(own), null, cuts.newNumber()).write(head, out);
+        new ConsistentBackup(
+                        new OwnCutHost(root.requests(), root.node().id(), placement.editor(), cuts),
+                        catalogue,
+                        selection,
+                        cuts.newNumber())
+                .write(out);
     }
 
     /** Starts a replica again, and replies once it has restored its snapshot. */

@@ -2,8 +2,10 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** What a member of a group keeps on disk: its log and snapshots, and a few facts that the log does not hold. */
 public interface GroupStorage {
@@ -21,6 +23,10 @@ public interface GroupStorage {
      * @param term the term that the node has recovered from its log
      */
     void markRunning(Stores stores, long term) throws StorageException;
+
+    /** Null for a member in memory. */
+    @Nullable
+    SkipFiles skipFiles();
 
     /** Whether the member has joined as a learner that is to become a voter. */
     boolean awaitsVote();

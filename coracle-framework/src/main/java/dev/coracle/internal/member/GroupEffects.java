@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the leader's work on one group's effects. A group that uses none starts no thread for them. */
 public final class GroupEffects implements AutoCloseable {
     final Admission admission;
+    final AddressBook addresses;
     final MessageIntake<?> intake;
     final EffectLoop work;
     final ClockCheck clocks;
@@ -68,7 +69,7 @@ public final class GroupEffects implements AutoCloseable {
 
         BeginPolicy beginPolicy =
                 new BeginPolicy(rules, settings, identity, proposals, resources.timer, gate, context.versions());
-        AddressBook addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
+        addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
         OutboxDispatcher dispatcher = new OutboxDispatcher(
                 state,
                 new Publishers(settings, resources.threads::publishers, identity.clusterId()),

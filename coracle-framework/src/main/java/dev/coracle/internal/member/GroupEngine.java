@@ -432,7 +432,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** The group as a part of a host's backup at one moment. */
-    public CutSource cutSource() {
+    public CutSource cutSource(Runnable releaseFiles) {
         return new CutSource(
                 backups,
                 replica.logHolds(),
@@ -440,7 +440,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 effects.control(),
                 route,
                 node,
-                Objects.requireNonNull(log));
+                Objects.requireNonNull(log),
+                effects.addresses,
+                () -> context.versions().required().max(replica.required()),
+                releaseFiles);
     }
 
     public Reads<S> reads() {

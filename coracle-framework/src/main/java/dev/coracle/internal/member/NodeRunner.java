@@ -3,8 +3,10 @@ package dev.coracle.internal.member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
+import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Effects;
 import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.effects.state.Message;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.local.Lifecycle;
@@ -77,11 +79,15 @@ final class NodeRunner {
         }
         LogStore opened = stores.log().open();
         log = opened;
+        SkipFiles skipFiles = context.storage().skipFiles();
+        boolean skips = context.identity().dialect() == Dialect.NATIVE
+                && (!settings.skippedEntries.isEmpty()
+                        || (skipFiles != null && !skipFiles.indexes().isEmpty()));
         RaftNode started = new RaftNode(
                 config,
                 opened,
                 stores.snapshots(),
-                context.transport(),
+                skips ? new FlaggingTransport(context.transport(), replica.skips()) : context.transport(),
                 replica,
                 new SplittableRandom(context.random().nextLong())::nextInt,
                 replica.format().changes());
@@ -89,6 +95,13 @@ final class NodeRunner {
         machine.begin(started.view().applied() > 0);
         usesMachine = true;
         context.storage().markRunning(stores, started.view().term());
+        if (skips && skipFiles != null) {
+            skipFiles.update(
+                    settings.skippedEntries,
+                    context.identity().clusterId(),
+                    started.view().commit());
+            skipFiles.indexes().forEach(replica.skips()::inherit);
+        }
         context.contacts().connectRecorded();
         node.set(started);
         context.transport().start(started.inbound());
@@ -150,9 +163,9 @@ final class NodeRunner {
                 .build();
     }
 
-    /** Reads applied entries, as {@link LogStore#read}. The log stays open meanwhile. */
+    /** Reads applied entries, as {@link LogStore#read}. Only for a hosted replica, whose log can be read until it is dropped. */
     synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
-        return log == null || lifecycle.hasStopped() ? List.of() : log.read(Stores.GROUP, low, high, maxBytes);
+        return log == null ? List.of() : replica.skips().flaggedFor(0, log.read(Stores.GROUP, low, high, maxBytes));
     }
 
     /** Stops the node's threads. Waits for a {@link #run} in progress; a later one sees the stop and fails. */

@@ -8,6 +8,7 @@ import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.settings.Settings;
@@ -19,6 +20,7 @@ import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The storage of the root group: the data directory itself. */
 record DirectoryStorage(
@@ -82,6 +84,11 @@ record DirectoryStorage(
             ClusterFile self = directory.member();
             stores.deleteSnapshotsNaming(self.id(), self.incarnation());
         }
+    }
+
+    @Override
+    public @Nullable SkipFiles skipFiles() {
+        return settings.inMemory ? null : new SkipFiles(world.disk(), directory.path());
     }
 
     @Override

@@ -1,28 +1,46 @@
 package dev.coracle.internal.rpc;
 
 import dev.coracle.GroupRecovery;
+import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.SourceReader;
+import dev.coracle.raft.EntryId;
+import java.util.Optional;
 
-/** The reply to {@link CallKind#RECOVER_GROUP}. */
-public final class RecoveryCall {
-    private RecoveryCall() {}
+/**
+ * The reply to {@link CallKind#RECOVER_GROUP}.
+ *
+ * @param lastTerm that of the survivor's last entry
+ * @param source that of its events, or 0. Hosts of release 4d560711 send neither number
+ */
+public record RecoveryCall(GroupRecovery plan, long lastTerm, long source) {
+    public Optional<LastEvent> lastEvent() {
+        return source == 0
+                ? Optional.empty()
+                : Optional.of(SourceReader.lastEvent(source, plan.group(), new EntryId(lastTerm, plan.lastIndex())));
+    }
 
-    public static byte[] encode(GroupRecovery plan) {
+    public byte[] encode() {
         return new ByteWriter()
                 .text(plan.group())
                 .int64(plan.survivor())
                 .int64(plan.lastIndex())
                 .ids(plan.lost())
                 .ids(plan.silent())
+                .int64(lastTerm)
+                .int64(source)
                 .toByteArray();
     }
 
     /** Ignores bytes at the end, which later versions may add. */
-    public static GroupRecovery decode(byte[] bytes) throws MalformedException {
+    public static RecoveryCall decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
-        return new GroupRecovery(
+        GroupRecovery plan = new GroupRecovery(
                 in.text("group"), in.int64("survivor"), in.int64("lastIndex"), in.ids("lost"), in.ids("silent"));
+        return in.hasMore()
+                ? new RecoveryCall(plan, in.int64("lastTerm"), in.int64("source"))
+                : new RecoveryCall(plan, 0, 0);
     }
 }

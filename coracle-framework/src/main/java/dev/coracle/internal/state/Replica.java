@@ -216,6 +216,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         boolean uncertain = sessions.isExpiryUncertain();
         long sessionBytes = sessions.bytes();
         EntryInfo entry = format.entryInfo(index, context);
+        if (SkipFlag.isIn(context) && format instanceof NativeFormat) {
+            skips.inherit(index);
+        }
         effects.onEntry(term);
         Object result = applyEntry(entry.withRequiredLevel(required().level()), data);
         // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
@@ -343,7 +346,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     }
 
     private void refuseIfSkipped(EntryInfo entry) {
-        if (skips.take(entry.index())) {
+        if (skips.take(entry.index(), membership.configuration())) {
             lastSkippedIndex = entry.index();
             // A session records the refusal, so retries of the command do not reach the state machine either.
             throw new CommandRefusedException("an operator has skipped the command, at entry " + entry.index());

@@ -3,17 +3,25 @@ package dev.coracle.internal.state;
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.settings.EntryName;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The entries that the operator wants skipped and that the applier has not reached yet. Thread-safe. */
+/** The entries that the operator wants skipped. Thread-safe. */
 public final class SkippedEntries {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
+    /** Those that the applier has not reached yet. */
     private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
+
+    /** Those that were skipped since the start, each with the members of that moment. */
+    private final NavigableMap<Long, ConfState> skipped = new ConcurrentSkipListMap<>();
 
     /** Tells the groups of a host apart in the log. */
     private volatile long cluster;
@@ -37,13 +45,40 @@ public final class SkippedEntries {
         pending.add(entry.index());
     }
 
+    /** Adds an entry that the data name as skipped, whatever the settings say. */
+    public void inherit(long index) {
+        pending.add(index);
+    }
+
     /** Returns whether to skip the command at an index. Called once for each command. */
-    boolean take(long index) {
-        boolean skipped = !pending.isEmpty() && pending.remove(index);
-        if (skipped) {
-            LOG.warn("the command of entry {} is skipped, as configured ({})", index, new EntryName(cluster, index));
+    boolean take(long index, ConfState members) {
+        if (pending.isEmpty() || !pending.remove(index)) {
+            return false;
         }
-        return skipped;
+        skipped.put(index, members);
+        LOG.warn(
+                "the command of entry {} is skipped, as configured ({})",
+                index,
+                cluster == 0 ? "on the member that this log comes from" : new EntryName(cluster, index));
+        return true;
+    }
+
+    /**
+     * Gives the {@link SkipFlag} to the entries that were skipped before a member was added. Earlier members follow their own settings,
+     * so that a wrong setting on one of them does not spread.
+     *
+     * @param member 0 for a backup
+     */
+    public List<Entry> flaggedFor(long member, List<Entry> entries) {
+        if (entries.isEmpty() || skipped.ceilingKey(entries.get(0).index()) == null) {
+            return entries;
+        }
+        return entries.stream()
+                .map(entry -> {
+                    ConfState members = skipped.get(entry.index());
+                    return members == null || members.contains(member) ? entry : SkipFlag.addTo(entry);
+                })
+                .toList();
     }
 
     /** Drops the entries up to an applied index. Skipping anything but a command would break members and sessions. */

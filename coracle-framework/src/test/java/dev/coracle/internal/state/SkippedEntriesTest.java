@@ -12,8 +12,13 @@ import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.Failure;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SkippedEntriesTest {
     private static final byte[] COMMAND = Envelope.wrap(new byte[] {'a'});
@@ -44,6 +49,18 @@ class SkippedEntriesTest {
         assertThat(replica.apply(2, 1, COMMAND)).isInstanceOf(Failure.class);
         assertThat(replica.apply(3, 1, COMMAND)).isEqualTo(1L);
         assertThat(replica.skips().warnings()).singleElement().asString().contains("entry 9");
+    }
+
+    /** The contexts are a format. */
+    @ParameterizedTest
+    @CsvSource({"'', 53", "0000000000000053, 000000000000005353"})
+    void theFlagInAnEntrySkipsIt(String plain, String flagged) throws Exception {
+        byte[] context = HexFormat.of().parseHex(plain);
+        Entry entry = SkipFlag.addTo(SkipFlag.addTo(new Entry(1, 1, EntryType.NORMAL, COMMAND, context)));
+
+        assertThat(entry.context()).asHexString().isEqualTo(flagged);
+        assertThat(skipping().apply(1, 1, COMMAND, entry.context())).isInstanceOf(Failure.class);
+        assertThat(skipping().apply(1, 1, COMMAND, context)).isEqualTo(1L);
     }
 
     @Test

@@ -158,6 +158,18 @@ public final class AddressBook {
         return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
     }
 
+    /** Whether this host knows of so many deletions, and the group has logged all that {@link #sweep} does about them. Thread-safe. */
+    public boolean hasSwept(long deleted) {
+        CatalogueState catalogue = recipients.catalogue();
+        return catalogue.deleted() >= deleted
+                && state.recipients().stream().noneMatch(name -> {
+                    Binding binding = state.bindingOf(name);
+                    return binding != null
+                            && hasLostRecipient(name, binding, catalogue)
+                            && !awaitsRestore(name, catalogue);
+                });
+    }
+
     /** Forgets deleted recipients that have no pending messages too. Otherwise the first message to a successor would be returned. */
     void sweep(Runnable again) {
         CatalogueState catalogue = recipients.catalogue();

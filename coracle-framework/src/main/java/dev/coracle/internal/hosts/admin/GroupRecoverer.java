@@ -21,6 +21,7 @@ import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Receiver;
+import dev.coracle.internal.rpc.RecoveryCall;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.Comparator;
@@ -64,8 +65,8 @@ public final class GroupRecoverer {
     }
 
     /** Replies with the plan, which is carried out unless this is a dry run. */
-    public void recover(String group, boolean dryRun, long deadlineNanos, Reply<GroupRecovery> caller) {
-        Reply<GroupRecovery> reply = editor.bounded(deadlineNanos, caller);
+    public void recover(String group, boolean dryRun, long deadlineNanos, Reply<RecoveryCall> caller) {
+        Reply<RecoveryCall> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
         editor.catchUp(deadlineNanos - leftNanos / 2, Replies.onDone(reply, state -> {
             Request request = new Request(group, dryRun);
@@ -90,7 +91,7 @@ public final class GroupRecoverer {
         private final Map<Long, ReplicaFacts> facts = new ConcurrentSkipListMap<>();
 
         /** Null until there is a plan. */
-        private @Nullable GroupRecovery plan;
+        private @Nullable RecoveryCall plan;
 
         private long clusterId;
 
@@ -137,13 +138,16 @@ public final class GroupRecoverer {
                 throw new IllegalArgumentException(
                         "the best replica of \"" + group + "\", on " + Ids.nameOf(survivor) + ", " + best.doubt());
             }
-            plan = new GroupRecovery(group, survivor, best.last().index(), lost, silent);
+            plan = new RecoveryCall(
+                    new GroupRecovery(group, survivor, best.last().index(), lost, silent),
+                    best.last().term(),
+                    best.source());
             if (dryRun) {
                 return null;
             }
-            LOG.warn("recovering: {}", plan.text());
+            LOG.warn("recovering: {}", plan.plan().text());
             clusterId = ClusterIds.restored(random.nextLong());
-            return new CatalogueCommand.Found(List.of(), List.of(founding(row, survivor, best)), 0);
+            return new CatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
         }
 
         private long survivor(GroupRow row, List<Long> lost, Survey answers) {
@@ -182,9 +186,13 @@ public final class GroupRecoverer {
             }
         }
 
-        private Founding founding(GroupRow row, long survivor, ReplicaFacts best) {
+        private Founding founding(GroupRow row, long survivor) {
             long term = Math.max(
-                    Math.max(best.term(), best.last().term()) + TERM_MARGIN,
+                    facts.values().stream()
+                                    .mapToLong(ReplicaFacts::highestTerm)
+                                    .max()
+                                    .orElseThrow()
+                            + TERM_MARGIN,
                     editor.timing().clock().timeMillis());
             Seed seed = new Seed(Objects.requireNonNull(row.replicaOn(survivor)).key(), term);
             Assignment assignment = row.assignment();

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.World;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosts.replicas.HostFiles;
@@ -16,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a recovery about this host's replicas. It reads their files first, since the recovery drops all other copies before the survivor
+ * Tells a recovery or a restore about this host's replicas. For a recovery it reads their files first, since that drops all other copies before the survivor
  * starts. Thread-safe.
  */
 public final class SurvivorCheck {
@@ -74,6 +75,16 @@ public final class SurvivorCheck {
                         "is still being read, to be sure that it is sound. Repeat the request in a while")),
                 waitNanos);
         return answer;
+    }
+
+    /** The reply to {@code RestoreStep.TERMS}. */
+    public byte[] terms() {
+        return new ByteWriter()
+                .int64(editor.timing().clock().timeMillis())
+                .list(
+                        replicas.own().stream().map(ReplicaSlot::facts).toList(),
+                        (facts, out) -> out.int64(facts.clusterId()).int64(facts.highestTerm()))
+                .toByteArray();
     }
 
     private Reading begin(String group, Subject subject) {

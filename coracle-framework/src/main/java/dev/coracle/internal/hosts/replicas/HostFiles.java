@@ -12,6 +12,7 @@ import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
@@ -23,6 +24,8 @@ import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.shared.HostStorage;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +50,11 @@ public final class HostFiles {
 
     /** Completes when no machine that has hung can write to the directory any more. Guarded by this. */
     private CompletableFuture<?> released = CompletableFuture.completedFuture(Done.DONE);
+
+    /** A key for each part of a backup that is being read. Guarded by itself, like {@link #dropLater}. */
+    private final List<Long> kept = new ArrayList<>();
+
+    private final Set<Long> dropLater = new HashSet<>();
 
     /** @param shapes by the name of the type */
     public HostFiles(Disk disk, DataDirectory directory, HostStorage storage, Map<String, ShapeFile> shapes) {
@@ -133,6 +141,10 @@ public final class HostFiles {
         }
     }
 
+    SkipFiles skipFiles(long key) {
+        return new SkipFiles(disk, storage.directoryOf(key));
+    }
+
     long lastTerm(long key) {
         try {
             return storage.lastTerm(key);
@@ -159,8 +171,31 @@ public final class HostFiles {
         }
     }
 
+    /** Delays the {@link #drop} of a replica until the result is run. */
+    Runnable keep(long key) {
+        synchronized (kept) {
+            kept.add(key);
+        }
+        return () -> {
+            boolean due;
+            synchronized (kept) {
+                kept.remove(Long.valueOf(key));
+                due = dropLater.remove(key);
+            }
+            if (due) {
+                drop(key);
+            }
+        };
+    }
+
     /** Deletes a replica that has stopped. */
     public void drop(long key) {
+        synchronized (kept) {
+            if (kept.contains(key)) {
+                dropLater.add(key);
+                return;
+            }
+        }
         try {
             storage.drop(key);
         } catch (StorageException e) {

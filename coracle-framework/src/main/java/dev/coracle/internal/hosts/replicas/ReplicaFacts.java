@@ -14,14 +14,19 @@ import java.util.List;
  * @param last the end of its log
  * @param voters their member ids; empty if it has not run
  * @param doubt why the group cannot go on from its files at present; empty if they have been read, and are sound
+ * @param source the source of its events; 0 if it has none, or the host does not know it
  */
 public record ReplicaFacts(
-        long clusterId, boolean mayBeDamaged, long term, EntryId last, List<Long> voters, String doubt) {
+        long clusterId, boolean mayBeDamaged, long term, EntryId last, List<Long> voters, String doubt, long source) {
     /** Of a host without a replica. */
-    public static final ReplicaFacts NONE = new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of(), "");
+    public static final ReplicaFacts NONE = new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of(), "", 0);
 
     public ReplicaFacts withDoubt(String text) {
-        return new ReplicaFacts(clusterId, mayBeDamaged, term, last, voters, text);
+        return new ReplicaFacts(clusterId, mayBeDamaged, term, last, voters, text, source);
+    }
+
+    public long highestTerm() {
+        return Math.max(term, last.term());
     }
 
     public byte[] encode() {
@@ -33,6 +38,7 @@ public record ReplicaFacts(
                 .int64(last.index())
                 .ids(voters)
                 .text(doubt)
+                .int64(source)
                 .toByteArray();
     }
 
@@ -44,6 +50,7 @@ public record ReplicaFacts(
                 in.int64("term"),
                 new EntryId(in.int64("lastTerm"), in.int64("lastIndex")),
                 in.ids("voters"),
-                in.text("doubt"));
+                in.text("doubt"),
+                in.hasMore() ? in.int64("source") : 0);
     }
 }

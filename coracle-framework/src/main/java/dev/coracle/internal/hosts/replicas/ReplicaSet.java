@@ -10,6 +10,7 @@ import dev.coracle.internal.catalogue.Deletion;
 import dev.coracle.internal.catalogue.Deletions;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.member.GroupEngine;
@@ -210,6 +211,12 @@ public final class ReplicaSet {
                                 && engine.effects().state().origin().hasBegun());
     }
 
+    /** Whether groups have been created, deleted, restored or placed at run time, or this host has a type for creating them. */
+    public boolean areChanging() {
+        return factory.requires(Version.PLACEMENT)
+                || types.replicas().keySet().stream().anyMatch(types::isRegistered);
+    }
+
     /** Whether the catalogue has a group of a type that this host lacks, and so cannot judge. */
     public boolean hasUnknownTypes() {
         return slots.values().stream().anyMatch(ReplicaSlot::lacksType);
@@ -219,7 +226,13 @@ public final class ReplicaSet {
     public @Nullable CutSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
-        return engine == null ? null : engine.cutSource();
+        GroupRow row = slot == null ? null : slot.row();
+        ReplicaRow replica = row == null ? null : row.replicaOn(root.id());
+        return engine == null
+                        || replica == null
+                        || replica.memberId() != engine.node().id()
+                ? null
+                : engine.cutSource(files.keep(replica.key()));
     }
 
     /** Creates the parts of this host's client for a group. */

@@ -9,6 +9,7 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.effects.leader.Recipients;
+import dev.coracle.internal.effects.state.Origin;
 import dev.coracle.internal.hosts.root.TypeSurvey;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
@@ -384,7 +385,15 @@ public final class ReplicaSlot {
                         view == null ? 0 : view.term(),
                         new EntryId(files.lastTerm(replica.key()), storedLog().lastIndex()),
                         lastVoters(),
-                        "");
+                        "",
+                        lastSource());
+    }
+
+    private long lastSource() {
+        StartedReplica last = state.started();
+        GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
+        Origin origin = engine == null ? null : engine.effects().state().origin();
+        return origin != null && origin.active() ? origin.identity() : 0;
     }
 
     public boolean isDeleted() {

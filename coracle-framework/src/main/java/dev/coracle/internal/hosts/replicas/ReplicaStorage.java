@@ -5,6 +5,7 @@ import dev.coracle.internal.base.Done;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.node.StorageException;
@@ -33,6 +34,11 @@ final class ReplicaStorage implements GroupStorage {
 
     @Override
     public void markRunning(Stores stores, long term) {}
+
+    @Override
+    public SkipFiles skipFiles() {
+        return host.skipFiles(replica.key());
+    }
 
     /** Every replica that stays is to vote. */
     @Override

@@ -27,6 +27,13 @@ public final class SlotStatus {
         return last != null && last.lifecycle().suspectsFiles();
     }
 
+    /** Whether the replica has stopped or cannot start, other than for its move, replacement or deletion. */
+    public boolean hasFailed() {
+        StartedReplica last = state.started();
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        return reason == null ? state.problem() != null : reason.kind() != StopReason.Kind.REMOVED;
+    }
+
     /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
     public @Nullable String whyStopped() {
         StartedReplica last = state.started();

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.World;
+import dev.coracle.internal.backup.ChangeHold;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -39,6 +40,7 @@ public final class CatalogueEditor {
     private final World.Worker worker;
     private final RequestTimer timer;
     private final Timing timing;
+    private final ChangeHold hold;
 
     CatalogueEditor(
             Supplier<CatalogueState> catalogue,
@@ -55,6 +57,11 @@ public final class CatalogueEditor {
         this.worker = worker;
         this.timer = timer;
         this.timing = timing;
+        hold = new ChangeHold(timing, worker);
+    }
+
+    public ChangeHold hold() {
+        return hold;
     }
 
     public CatalogueState state() {
@@ -129,6 +136,14 @@ public final class CatalogueEditor {
 
     /** Replies with a catalogue that has the change. */
     public void change(long deadlineNanos, Decision decision, Reply<CatalogueState> reply) {
+        if (hold.isHeld()) {
+            hold.delay(deadlineNanos, () -> changeNow(deadlineNanos, decision, reply));
+        } else {
+            changeNow(deadlineNanos, decision, reply);
+        }
+    }
+
+    private void changeNow(long deadlineNanos, Decision decision, Reply<CatalogueState> reply) {
         long leftNanos = deadlineNanos - timing.nanoTime();
         if (leftNanos <= 0) {
             reply.failed(
@@ -145,7 +160,11 @@ public final class CatalogueEditor {
                             if (command == null) {
                                 reply.done(state);
                             } else {
-                                propose(command, deadlineNanos, reply, tried -> change(deadlineNanos, decision, tried));
+                                propose(
+                                        command,
+                                        deadlineNanos,
+                                        reply,
+                                        tried -> changeNow(deadlineNanos, decision, tried));
                             }
                         })));
     }

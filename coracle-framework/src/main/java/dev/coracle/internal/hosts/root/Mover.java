@@ -151,7 +151,7 @@ public final class Mover {
         List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {
             commands.proposeOwn(new Dropped(orphans), Replies.of(result -> endRound(), failure -> endRound()));
-        } else if (steps.isEmpty() || overview.state().paused()) {
+        } else if (steps.isEmpty() || overview.state().paused() || editor.hold().isHeld()) {
             endRound();
         } else {
             // The next round plans again whatever the outcome.
@@ -235,6 +235,14 @@ public final class Mover {
 
     /** Replies once the move has begun. */
     public void move(String group, long from, long to, Reply<Done> reply) {
+        if (editor.hold().isHeld()) {
+            editor.hold().delay(timing.requestDeadlineNanos(), () -> moveNow(group, from, to, reply));
+        } else {
+            moveNow(group, from, to, reply);
+        }
+    }
+
+    private void moveNow(String group, long from, long to, Reply<Done> reply) {
         editor.catchUp(
                 timing.nanoTime() + timing.requestNanos() / 4,
                 Replies.onDone(

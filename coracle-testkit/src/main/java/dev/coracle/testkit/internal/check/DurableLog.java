@@ -29,6 +29,8 @@ public final class DurableLog {
     /** Stands for the hash of an entry that cannot be read. */
     static final long UNKNOWN_HASH = -1;
 
+    private static final int CONTEXT_FIELD = 6;
+
     private final Listener listener;
     private final Runnable reader;
 
@@ -166,7 +168,15 @@ public final class DurableLog {
         @Override
         public void onEntry(Fields entry) {
             CRC32C checksum = new CRC32C();
-            checksum.update(entry.bytes, entry.at, entry.end - entry.at);
+            Fields field = new Fields(entry.bytes, entry.at, entry.end);
+            for (int from = field.at; field.next(); from = field.at) {
+                if (field.number == CONTEXT_FIELD && field.value >= Long.BYTES) {
+                    // Only some members have the flag of a skipped entry, which follows the time.
+                    checksum.update(field.message().remaining().limit(Long.BYTES));
+                } else {
+                    checksum.update(entry.bytes, from, field.at - from);
+                }
+            }
             long[] fields = entry.numbers(4);
             DurableLog.this.onEntry(fields[3], fields[2], fields[1] != 0, checksum.getValue());
         }

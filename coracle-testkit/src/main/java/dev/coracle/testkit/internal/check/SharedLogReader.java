@@ -291,7 +291,11 @@ public final class SharedLogReader implements WalReader.Records {
         skipEntry(in);
         ByteBuffer bytes = in.slice(start, in.position() - start);
         CRC32C checksum = new CRC32C();
-        checksum.update(bytes.duplicate());
+        int dataAt = 2 * Long.BYTES + 1 + Integer.BYTES;
+        int dataEnd = dataAt + Math.max(0, bytes.getInt(dataAt - Integer.BYTES));
+        checksum.update(bytes.slice(0, dataEnd));
+        // Only some members have the flag of a skipped entry, which follows the time in the context.
+        checksum.update(bytes.slice(dataEnd + Integer.BYTES, Math.min(Long.BYTES, Math.max(0, bytes.getInt(dataEnd)))));
         long term = bytes.getLong();
         return new Stored(bytes.getLong(), term, bytes.get() != 0, checksum.getValue());
     }

@@ -1,0 +1,259 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of one {@link ConsistentBackup} that are open on the hosts. A part that fails is forgotten, and can be opened again. */
+final class CutParts implements AutoCloseable {
+    private static final int MAX_FAILURES = 3;
+
+    /** Well below a client's limit of open requests. */
+    private static final int REQUESTS_AT_ONCE = 256;
+
+    private record Part(GroupRow row, long host, boolean begun, long mark, BackupHead head) {}
+
+    /** One replica of one group. */
+    private record Source(String group, long clusterId, long memberId) {
+        static Source of(GroupRow row, long host) {
+            return new Source(
+                    row.name(),
+                    row.clusterId(),
+                    Objects.requireNonNull(row.replicaOn(host)).memberId());
+        }
+
+        @Nullable
+        ReplicaRow in(CatalogueState catalogue) {
+            GroupRow row = catalogue.group(group);
+            ReplicaRow replica =
+                    row == null || row.clusterId() != clusterId ? null : row.replicaOn(ReplicaRow.hostOf(memberId));
+            return replica != null && replica.memberId() == memberId ? replica : null;
+        }
+    }
+
+    private interface Update {
+        Part of(Part part, ByteReader reply) throws MalformedException;
+    }
+
+    private final CutHosts hosts;
+    private final long number;
+    private final Map<String, Part> parts = new LinkedHashMap<>();
+    private final Set<Long> used = new LinkedHashSet<>();
+    private final Map<Source, Integer> failures = new HashMap<>();
+
+    /** Each ends the backup, unless the catalogue shows that its replica was moved, replaced or deleted. */
+    private final Map<Source, IOException> unexplained = new LinkedHashMap<>();
+
+    CutParts(CutHosts hosts, long number) {
+        this.hosts = hosts;
+        this.number = number;
+    }
+
+    boolean has(String group) {
+        return parts.containsKey(group);
+    }
+
+    boolean haveEffects() {
+        return parts.values().stream().anyMatch(Part::begun);
+    }
+
+    long highestMark() {
+        return parts.values().stream().mapToLong(Part::mark).max().orElse(0);
+    }
+
+    /** Forgets the parts whose replicas are gone, and throws a failure that has no such reason. */
+    void follow(CatalogueState catalogue) throws IOException {
+        requireExplained(catalogue);
+        parts.values().removeIf(part -> Source.of(part.row, part.host).in(catalogue) == null);
+    }
+
+    void requireExplained(CatalogueState catalogue) throws IOException {
+        for (Map.Entry<Source, IOException> failure : unexplained.entrySet()) {
+            ReplicaRow replica = failure.getKey().in(catalogue);
+            if (replica != null && !replica.leaving()) {
+                throw failure.getValue();
+            }
+        }
+        unexplained.clear();
+    }
+
+    /**
+     * Takes the snapshots of some groups at once, and returns false if one has failed. Only a host that does not run a group is passed
+     * over: a snapshot may be what stops a replica.
+     */
+    boolean maybeOpen(List<GroupRow> rows) {
+        for (boolean leaving : List.of(false, true)) {
+            for (long host : hosts.ids()) {
+                List<GroupRow> there = rows.stream()
+                        .filter(row -> !has(row.name()) && row.hosts(leaving).contains(host))
+                        .toList();
+                if (!there.isEmpty() && unexplained.isEmpty()) {
+                    open(host, there);
+                }
+            }
+        }
+        return unexplained.isEmpty();
+    }
+
+    private void open(long host, List<GroupRow> rows) {
+        used.add(host);
+        renewAllBut(host);
+        Map<GroupRow, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
+        rows.forEach(row -> replies.put(row, send(host, CutRequest.Step.OPEN, row.name(), row.id())));
+        replies.forEach((row, reply) -> {
+            Source source = Source.of(row, host);
+            try {
+                ByteReader in = new ByteReader(FetchedData.await(reply));
+                if (in.hasMore()) {
+                    Part part = new Part(row, host, in.bool("begun"), in.int64("mark"), BackupHead.decode(in.rest()));
+                    // The host's catalogue may be behind or ahead.
+                    if (part.head.id() == source.memberId) {
+                        parts.put(row.name(), part);
+                    }
+                }
+            } catch (IOException | MalformedException e) {
+                unexplained.put(source, failed(row.name(), e));
+            }
+        });
+    }
+
+    /** Learns the current marks; see {@link CutRequest.Step#PROBE}. Returns whether all parts are still there. */
+    boolean maybeProbe(long deleted) {
+        return maybeUpdate(
+                part -> true,
+                CutRequest.Step.PROBE,
+                deleted,
+                (part, in) -> in.hasMore()
+                        ? new Part(part.row, part.host, in.bool("begun"), in.int64("mark"), part.head)
+                        : part);
+    }
+
+    /** Ends each part before a mark. A group whose effects have not begun confirms afterwards that they still have not. */
+    boolean maybeMark(long mark) {
+        Update ending = (part, in) ->
+                new Part(part.row, part.host, part.begun, mark, part.head.endingAt(in.int64("lastIndex")));
+        return maybeUpdate(Part::begun, CutRequest.Step.MARK, mark, ending)
+                && maybeUpdate(part -> !part.begun, CutRequest.Step.MARK, 0, ending);
+    }
+
+    private boolean maybeUpdate(Predicate<Part> which, CutRequest.Step step, long value, Update update) {
+        int count = parts.size();
+        List<Part> chosen = parts.values().stream().filter(which).toList();
+        for (int first = 0; first < chosen.size(); first += REQUESTS_AT_ONCE) {
+            Map<Part, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
+            chosen.subList(first, Math.min(chosen.size(), first + REQUESTS_AT_ONCE))
+                    .forEach(part -> replies.put(part, send(part.host, step, part.row.name(), value)));
+            replies.forEach((part, reply) -> {
+                try {
+                    parts.put(part.row.name(), update.of(part, new ByteReader(FetchedData.await(reply))));
+                } catch (IOException | MalformedException e) {
+                    forget(Source.of(part.row, part.host), e);
+                }
+            });
+        }
+        return parts.size() == count;
+    }
+
+    private void forget(Source source, Exception cause) {
+        parts.remove(source.group);
+        if (failures.merge(source, 1, Integer::sum) >= MAX_FAILURES) {
+            unexplained.put(source, failed(source.group, cause));
+        }
+    }
+
+    void write(String group, OutputStream out) throws IOException, StorageException {
+        Part part = parts.get(group);
+        if (part == null) {
+            Objects.requireNonNull(hosts.older()).write(group, out);
+            return;
+        }
+        String kind = part.row.traits().kind();
+        InputStream data = new FetchedData(
+                part.head.dataBytes(),
+                () -> fetch(part, CutRequest.Step.DATA, group).rest());
+        Backup.write(
+                part.head.withKind(kind),
+                data,
+                sink -> {
+                    try {
+                        for (ByteReader page = fetch(part, CutRequest.Step.ENTRIES, group);
+                                page.hasMore();
+                                page = fetch(part, CutRequest.Step.ENTRIES, group)) {
+                            while (page.hasMore()) {
+                                sink.accept(EtcdCodec.INSTANCE.entries().decode(page.bytes("entry")));
+                            }
+                        }
+                    } catch (MalformedException | CodecException e) {
+                        throw failed(group, e);
+                    }
+                },
+                out);
+    }
+
+    private ByteReader fetch(Part part, CutRequest.Step step, String group) throws IOException {
+        renewAllBut(part.host);
+        return await(group, send(part.host, step, group, 0));
+    }
+
+    private void renewAllBut(long busy) {
+        for (long host : used) {
+            if (host != busy) {
+                var unused = send(host, CutRequest.Step.RENEW, "", 0);
+            }
+        }
+    }
+
+    private CompletableFuture<byte[]> send(long host, CutRequest.Step step, String group, long mark) {
+        return hosts.call(host, new CutRequest(step, number, group, mark));
+    }
+
+    private static ByteReader await(String group, CompletableFuture<byte[]> reply) throws IOException {
+        try {
+            return new ByteReader(FetchedData.await(reply));
+        } catch (IOException e) {
+            throw failed(group, e);
+        }
+    }
+
+    private static IOException failed(String group, Exception cause) {
+        return new IOException(
+                "the backup of group \"" + group + "\" failed: " + cause.getMessage() + ". " + HostBackup.LEAVE_OUT,
+                cause);
+    }
+
+    /** Waits for the hosts, and passes over their failures: what a host holds for a backup expires by itself. */
+    void tell(Collection<Long> receivers, CutRequest.Step step) {
+        for (CompletableFuture<byte[]> reply :
+                receivers.stream().map(host -> send(host, step, "", 0)).toList()) {
+            try {
+                FetchedData.await(reply);
+            } catch (IOException e) {
+                // A part on that host fails by itself.
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        tell(used, CutRequest.Step.CLOSE);
+    }
+}

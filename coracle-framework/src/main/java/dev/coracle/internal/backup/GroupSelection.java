@@ -1,0 +1,53 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups that a backup is to have.
+ *
+ * @param named null unless the caller has listed them. Otherwise groups that are created during the backup may be wanted too
+ */
+public record GroupSelection(
+        Predicate<String> wanted, @Nullable Set<String> named) {
+    public static GroupSelection matching(Predicate<String> wanted) {
+        return new GroupSelection(wanted, null);
+    }
+
+    public static GroupSelection of(Collection<String> groups) {
+        Set<String> named = new TreeSet<>(groups);
+        return new GroupSelection(named::contains, named);
+    }
+
+    /** Throws an {@link IllegalArgumentException} if a named group does not exist. */
+    public HostBackup headOf(CatalogueState catalogue) {
+        return HostBackup.of(catalogue, named == null ? clustersIn(catalogue).keySet() : named);
+    }
+
+    /** Whether no other group can matter. */
+    public boolean isSingle() {
+        return named != null && named.size() <= 1;
+    }
+
+    /** Whether no wanted group was created, deleted, restored or recovered between two states. */
+    boolean isUnchanged(CatalogueState before, CatalogueState after) {
+        long stillThere = after.groups().values().stream()
+                .filter(row -> row.id() >= before.nextGroup())
+                .count();
+        return clustersIn(before).equals(clustersIn(after))
+                && (named != null || stillThere == after.nextGroup() - before.nextGroup());
+    }
+
+    private Map<String, Long> clustersIn(CatalogueState catalogue) {
+        return catalogue.groups().values().stream()
+                .filter(row -> wanted.test(row.name()))
+                .collect(Collectors.toMap(GroupRow::name, GroupRow::clusterId));
+    }
+}

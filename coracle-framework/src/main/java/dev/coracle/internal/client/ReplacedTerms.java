@@ -1,0 +1,100 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.internal.backup.FetchedData;
+import dev.coracle.internal.backup.Refounding;
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds terms above those of the groups that a {@link LiveRestore} replaces, so that the ids of events rise whatever this machine's clock
+ * says. A deleted group has left no term, so the hosts' clocks count too. Blocks the calling thread.
+ */
+final class ReplacedTerms {
+    private final OperatorCalls calls;
+    private final MembersReply hosts;
+    private final World world;
+
+    /** The highest term of any replica, by the cluster id of its group. */
+    private final Map<Long, Long> terms = new HashMap<>();
+
+    /** How far the median of the hosts' clocks is ahead of this machine's. */
+    private long aheadMillis;
+
+    ReplacedTerms(OperatorCalls calls, MembersReply hosts, World world) {
+        this.calls = calls;
+        this.hosts = hosts;
+        this.world = world;
+    }
+
+    /** @param aheadMillis null if the host does not tell its time */
+    private record Answer(@Nullable Long aheadMillis, List<Map.Entry<Long, Long>> terms) {}
+
+    void ask() throws IOException {
+        List<Answer> answers = new ArrayList<>();
+        for (CompletableFuture<Answer> answer :
+                hosts.list().members().stream().map(this::ask).toList()) {
+            try {
+                answers.add(FetchedData.await(answer));
+            } catch (IOException silent) {
+                // The hosts refuse to replace a group while half of its replicas are silent.
+            }
+        }
+        if (answers.isEmpty()) {
+            throw new IOException("no host has told the terms of its groups; try again");
+        }
+        answers.forEach(answer -> answer.terms.forEach(told -> terms.merge(told.getKey(), told.getValue(), Math::max)));
+        List<Long> offsets = answers.stream()
+                .flatMap(answer -> Stream.ofNullable(answer.aheadMillis))
+                .sorted()
+                .toList();
+        aheadMillis = offsets.isEmpty() ? 0 : Math.max(0, offsets.get((offsets.size() - 1) / 2));
+    }
+
+    private CompletableFuture<Answer> ask(Member host) {
+        byte[] request = RestoreStep.TERMS.to(host.id()).toByteArray();
+        return calls.run(
+                calls.timeout(),
+                () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
+                        .thenApply(Calls.decoding(host.address(), this::decode))
+                        .exceptionallyCompose(error -> Calls.isUnknownKind(CallKind.RESTORE, Calls.text(error))
+                                ? askOlder(host)
+                                : CompletableFuture.failedFuture(error)));
+    }
+
+    private Answer decode(byte[] reply) throws MalformedException {
+        ByteReader in = new ByteReader(reply);
+        return new Answer(
+                in.int64("time") - world.timeMillis(),
+                in.list("replicas", each -> Map.entry(each.int64("clusterId"), each.int64("term"))));
+    }
+
+    /** Its status has the terms of the replicas that run. */
+    private CompletableFuture<Answer> askOlder(Member host) {
+        return calls.askHost(hosts.clusterId(), host.address())
+                .thenApply(status -> new Answer(
+                        null,
+                        status.groups().stream()
+                                .map(group -> Map.entry(group.clusterId(), group.term()))
+                                .toList()));
+    }
+
+    /** The lowest first term of a restored group. */
+    long above(Founding founding) {
+        return Refounding.firstTerm(terms.getOrDefault(founding.replaced(), 0L), world.timeMillis() + aheadMillis);
+    }
+}

@@ -1,0 +1,75 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.internal.settings.EntryName;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The entries that a member or a replica skips, as empty files named {@code skip.CLUSTER-INDEX} in its directory. They outlast a recovery,
+ * after which the setting names another cluster, and they tell the backup of a stopped member. Older versions ignore them.
+ */
+public record SkipFiles(Disk disk, Path directory) {
+    private static final Pattern NAME = Pattern.compile("skip\\.(0|[1-9a-f][0-9a-f]{0,15})-([1-9]\\d{0,17})");
+
+    /** The indexes of the entries, of whichever cluster. */
+    public List<Long> indexes() throws StorageException {
+        return read().stream().map(EntryName::index).toList();
+    }
+
+    /**
+     * Records the settings of a start, and keeps the entries that a recovery has taken over from an earlier cluster.
+     *
+     * @param commit the log's commit index. A recovery commits all that it takes over
+     */
+    public void update(List<EntryName> configured, long clusterId, long commit) throws StorageException {
+        List<EntryName> recorded = read();
+        try {
+            for (EntryName entry : recorded) {
+                if (entry.clusterId() == clusterId ? !configured.contains(entry) : entry.index() > commit) {
+                    disk.delete(pathOf(entry));
+                }
+            }
+            for (EntryName entry : configured) {
+                if (!recorded.contains(entry)) {
+                    if (!disk.exists(directory)) {
+                        disk.createDurably(directory);
+                    }
+                    disk.open(pathOf(entry), Disk.Mode.CREATE_OR_TRUNCATE).close();
+                }
+            }
+            if (!recorded.isEmpty() || !configured.isEmpty()) {
+                disk.syncDirectory(directory);
+            }
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("record the skipped entries in", directory, e);
+        }
+    }
+
+    /** Deletes what an earlier member has left. */
+    void clear() throws StorageException {
+        update(List.of(), 0, 0);
+    }
+
+    private List<EntryName> read() throws StorageException {
+        try {
+            return (disk.exists(directory) ? disk.list(directory) : List.<String>of())
+                    .stream()
+                            .map(NAME::matcher)
+                            .filter(Matcher::matches)
+                            .map(name -> new EntryName(
+                                    Long.parseUnsignedLong(name.group(1), 16), Long.parseLong(name.group(2))))
+                            .toList();
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("list", directory, e);
+        }
+    }
+
+    private Path pathOf(EntryName entry) {
+        return directory.resolve("skip." + entry.toString().replace(':', '-'));
+    }
+}

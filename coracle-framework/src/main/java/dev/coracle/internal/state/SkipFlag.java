@@ -1,0 +1,37 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The flag of an entry whose command an operator has skipped: one byte in its context, behind the time if that is there. It carries the
+ * skip into backups, and to members that never had the setting. Native dialect only. Releases up to 4d560711 keep it, and do not read it.
+ */
+public final class SkipFlag {
+    private static final byte FLAG = 'S';
+
+    private SkipFlag() {}
+
+    static boolean isIn(byte @Nullable [] context) {
+        return context != null && context.length > placeIn(context) && context[placeIn(context)] == FLAG;
+    }
+
+    /** Returns the entry with the flag, unless it cannot hold a command. */
+    public static Entry addTo(Entry entry) {
+        if (entry.type() != EntryType.NORMAL || entry.isEmpty()) {
+            return entry;
+        }
+        byte[] context = Objects.requireNonNullElse(entry.context(), new byte[0]);
+        int place = placeIn(context);
+        byte[] flagged = Arrays.copyOf(context, Math.max(context.length, place + 1));
+        flagged[place] = FLAG;
+        return new Entry(entry.term(), entry.index(), entry.type(), entry.data(), flagged);
+    }
+
+    private static int placeIn(byte[] context) {
+        return context.length < Long.BYTES ? 0 : Long.BYTES;
+    }
+}
