@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-test-support</artifactId>
   <name>Coracle test support</name>
-  <description>The JUnit extensions that run around Coracle's own tests. It is not published.</description>
+  <description>The JUnit extensions and helpers of Coracle's own tests. It is not published.</description>
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>

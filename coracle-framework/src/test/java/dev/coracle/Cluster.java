@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.StorageException;
+import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /** Members in this process, each in a directory of its own, over real files and the loopback. */
 public final class Cluster implements AutoCloseable {
@@ -53,7 +53,7 @@ public final class Cluster implements AutoCloseable {
         Journal journal = new Journal();
         journals.put(name, journal);
         RaftBuilder<String, Long, Journal> builder = Raft.builder(journal, Codec.utf8(), Codec.int64())
-                .raftAddress(freeAddress())
+                .raftAddress(Ports.address())
                 .tickInterval(Duration.ofMillis(40))
                 .requestTimeout(PATIENCE)
                 .segmentBytes(64 << 10);
@@ -124,11 +124,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     public static List<String> freeAddresses(int count) {
-        return Stream.generate(Cluster::freeAddress).limit(count).toList();
-    }
-
-    private static String freeAddress() {
-        return "127.0.0.1:" + TestPorts.take();
+        return Ports.addresses(count);
     }
 
     /** Waits for something that nothing tells of. */

@@ -11,6 +11,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
+import dev.coracle.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
@@ -49,7 +50,7 @@ class EffectsTest {
 
     private <S extends StateMachine<String, Long>> RaftBuilder<String, Long, S> builder(String name, S machine) {
         return Raft.builder(machine, Codec.utf8(), Codec.int64())
-                .raftAddress("127.0.0.1:" + TestPorts.take())
+                .raftAddress(Ports.address())
                 .dataDirectory(directory.resolve(name))
                 .tickInterval(Duration.ofMillis(40))
                 .requestTimeout(Cluster.PATIENCE)

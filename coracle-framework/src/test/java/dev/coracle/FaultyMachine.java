@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -63,7 +64,7 @@ final class FaultyMachine implements StateMachine<String, String> {
 
     RaftBuilder<String, String, FaultyMachine> builder() {
         return Raft.builder(this, Codec.utf8(), Codec.utf8())
-                .raftAddress("127.0.0.1:" + TestPorts.take())
+                .raftAddress(Ports.address())
                 .tickInterval(Duration.ofMillis(30))
                 .requestTimeout(Cluster.PATIENCE)
                 .segmentBytes(64 << 10);

@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.testsupport.Ports;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -51,7 +52,7 @@ final class Hosts implements AutoCloseable {
     }
 
     String address(int number) {
-        return addresses.computeIfAbsent(number, absent -> "127.0.0.1:" + TestPorts.take());
+        return addresses.computeIfAbsent(number, absent -> Ports.address());
     }
 
     Path directory(int number) {

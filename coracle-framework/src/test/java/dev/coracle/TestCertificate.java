@@ -1,14 +1,11 @@
 package dev.coracle;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import dev.coracle.testsupport.Keytool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.List;
 
 /** A certificate that signs itself, and its key, as PEM texts. */
 public record TestCertificate(String certificate, String key) {
@@ -22,20 +19,9 @@ public record TestCertificate(String certificate, String key) {
      */
     public static TestCertificate generate(Path directory, String name, String kind, String names) throws Exception {
         Path store = directory.resolve(name + ".p12");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-J-XX:TieredStopAtLevel=1",
-                "-storepass",
-                PASSWORD));
-        command.addAll(List.of(("-genkeypair -alias node -keyalg " + kind + " -dname CN=" + name + " -ext san=" + names
-                        + " -validity 2 -storetype PKCS12 -keystore " + store)
-                .split(" ")));
-        assertThat(new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start()
-                        .waitFor())
-                .isZero();
+        String options =
+                "-genkeypair -alias node -validity 2 -keyalg " + kind + " -dname CN=" + name + " -ext san=" + names;
+        Keytool.run(store, PASSWORD, options.split(" "));
         KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
         return new TestCertificate(
                 pem("CERTIFICATE", keys.getCertificate("node").getEncoded()),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
+import dev.coracle.testsupport.Keytool;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import java.io.DataInputStream;
@@ -98,17 +99,7 @@ class ClusterCommandTest {
     void aClusterWithTlsIsBackedUpWithACertificate() throws Exception {
         Path keys = root.resolve("keys");
         String password = "only a test";
-        String options = "-genkeypair -alias node -keyalg EC -groupname secp256r1 -dname CN=node -ext san=ip:127.0.0.1"
-                + " -validity 2 -storetype PKCS12 -keystore " + keys;
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-storepass", password));
-        command.addAll(List.of(options.split(" ")));
-        assertThat(new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start()
-                        .waitFor())
-                .isZero();
+        Keytool.selfSigned(keys, password, "node", "node");
         KeyStore store = KeyStore.getInstance(keys.toFile(), password.toCharArray());
         Path certificate =
                 pem("certificate", "CERTIFICATE", store.getCertificate("node").getEncoded());

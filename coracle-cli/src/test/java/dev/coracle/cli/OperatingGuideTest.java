@@ -5,20 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.TlsFiles;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -273,27 +268,10 @@ class OperatingGuideTest {
         StringBuilder text = new StringBuilder();
         while (port.find()) {
             if (!ports.containsKey(port.group(2))) {
-                ports.put(port.group(2), freePort(new HashSet<>(ports.values())));
+                ports.put(port.group(2), Integer.toString(Ports.free()));
             }
             port.appendReplacement(text, "127.0.0.1" + port.group(1) + ports.get(port.group(2)));
         }
         return port.appendTail(text).toString();
-    }
-
-    private static String freePort(Set<String> taken) throws IOException {
-        List<ServerSocket> tried = new ArrayList<>();
-        try {
-            while (true) {
-                ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
-                tried.add(socket);
-                if (!taken.contains(Integer.toString(socket.getLocalPort()))) {
-                    return Integer.toString(socket.getLocalPort());
-                }
-            }
-        } finally {
-            for (ServerSocket socket : tried) {
-                socket.close();
-            }
-        }
     }
 }

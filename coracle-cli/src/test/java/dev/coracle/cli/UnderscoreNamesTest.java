@@ -7,6 +7,7 @@ import dev.coracle.TlsFiles;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Keytool;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,10 +30,8 @@ class UnderscoreNamesTest {
     void membersClientsAndTheEtcdPortWorkWithTls() throws Exception {
         Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost shop_store_1 shop_store_2\n");
         // keytool refuses an underscore in an alternative name, but not in the common name.
-        List<String> keytool = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-storepass", PASSWORD));
-        keytool.addAll(List.of("-genkeypair -keyalg EC -dname CN=shop_store_1 -keystore member.p12".split(" ")));
-        run(keytool);
+        Keytool.run(
+                folder.resolve("member.p12"), PASSWORD, "-genkeypair", "-keyalg", "EC", "-dname", "CN=shop_store_1");
         List<String> options = new ArrayList<>(ThisProgram.SMALL);
         options.add("-Djdk.net.hosts.file=" + hosts);
         run(ThisProgram.command(options, UnderscoreNamesTest.class.getName()));

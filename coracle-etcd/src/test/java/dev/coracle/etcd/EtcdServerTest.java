@@ -10,6 +10,7 @@ import dev.coracle.TlsFiles;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.testsupport.Keytool;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -269,15 +270,6 @@ class EtcdServerTest extends Served {
     }
 
     private static Path keyStore(Path folder, String name) throws Exception {
-        Path file = folder.resolve(name + ".p12");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-J-XX:TieredStopAtLevel=1",
-                "-keystore",
-                file.toString()));
-        command.addAll(List.of(
-                ("-genkeypair -keyalg EC -storepass changeit -ext san=ip:127.0.0.1 -dname CN=" + name).split(" ")));
-        assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
-        return file;
+        return Keytool.selfSigned(folder.resolve(name + ".p12"), "changeit", "node", name);
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.etcd;
 
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ record MemberProcess(String address, Process process) {
     }
 
     private static String newAddress() {
-        return "127.0.0.1:" + TestPorts.take();
+        return Ports.address();
     }
 
     /** A client, once the member listens and its store has started. */

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.examples.Participant.Kind;
 import dev.coracle.server.testing.Await;
-import dev.coracle.server.testing.Ports;
 import dev.coracle.server.testing.Released;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

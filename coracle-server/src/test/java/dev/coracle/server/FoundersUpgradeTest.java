@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.Member;
 import dev.coracle.server.testing.Await;
-import dev.coracle.server.testing.Ports;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

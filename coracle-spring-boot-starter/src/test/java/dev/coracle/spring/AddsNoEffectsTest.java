@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.testsupport.Ports;
 import java.time.Instant;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +43,7 @@ class AddsNoEffectsTest {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(RaftAutoConfiguration.class, RaftHostAutoConfiguration.class))
                 .withPropertyValues(
-                        "coracle.raft-address=127.0.0.1:" + TestPorts.take(),
+                        "coracle.raft-address=127.0.0.1:" + Ports.free(),
                         "coracle.in-memory=true",
                         "coracle.request-timeout=30s",
                         "coracle.host.enabled=" + onHost,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.Raft;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ class DiskMachineTest {
                 .withBean(Calls.class, () -> calls)
                 .withBean(Proxies.class, () -> new Proxies(proxy))
                 .withPropertyValues(
-                        "coracle.raft-address=127.0.0.1:" + TestPorts.take(),
+                        "coracle.raft-address=127.0.0.1:" + Ports.free(),
                         "coracle.data-directory=" + directory,
                         "coracle.segment-bytes=1MB",
                         "coracle.tick-interval=20ms");

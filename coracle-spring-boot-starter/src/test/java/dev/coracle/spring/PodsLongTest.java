@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +69,7 @@ class PodsLongTest {
     @TempDir
     Path folder;
 
-    private final int port = TestPorts.take();
+    private final int port = Ports.free();
     private final Map<Integer, Process> pods = new HashMap<>();
 
     @AfterEach

@@ -10,6 +10,7 @@ import dev.coracle.Usage;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
+import dev.coracle.testsupport.Ports;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,7 @@ class PublisherBeanTest {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(RaftAutoConfiguration.class, RaftHostAutoConfiguration.class))
                 .withPropertyValues(
-                        "coracle.raft-address=127.0.0.1:" + TestPorts.take(),
+                        "coracle.raft-address=127.0.0.1:" + Ports.free(),
                         "coracle.in-memory=true",
                         "coracle.host.enabled=" + onHost,
                         "coracle.application-version=3",

@@ -15,6 +15,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.node.StorageObserver;
+import dev.coracle.testsupport.Keytool;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.InputStream;
@@ -483,16 +484,7 @@ class RaftAutoConfigurationTest {
 
     static Path keyStore(Path folder, String name) throws Exception {
         // A certificate that signs itself is an authority, too.
-        Path keys = folder.resolve(name + ".p12");
-        String options = " -J-XX:TieredStopAtLevel=1 -genkeypair -alias member -keyalg EC -validity 2 -dname CN=" + name
-                + " -ext san=ip:127.0.0.1 -storetype PKCS12 -storepass changeit -keystore ";
-        String command = Path.of(System.getProperty("java.home"), "bin", "keytool") + options + keys;
-        Process keytool = new ProcessBuilder(command.split(" "))
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        assertThat(keytool.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        return keys;
+        return Keytool.selfSigned(folder.resolve(name + ".p12"), "changeit", "member", name);
     }
 
     /** The name in the certificate of the member at an address. */

@@ -13,6 +13,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Ports;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
@@ -70,7 +71,7 @@ class RaftHostAutoConfigurationTest {
     private ApplicationContextRunner durable(Path folder) {
         return host.withUserConfiguration(RaftAutoConfigurationTest.SumMachine.class)
                 .withPropertyValues(
-                        "coracle.raft-address=127.0.0.1:" + TestPorts.take(),
+                        "coracle.raft-address=127.0.0.1:" + Ports.free(),
                         "coracle.in-memory=false",
                         "coracle.data-directory=" + folder);
     }
@@ -113,13 +114,13 @@ class RaftHostAutoConfigurationTest {
     /** Spring's shutdown hook looks at the starting thread once, and interrupts it only in the state WAITING. */
     @Test
     void aStartThatWaitsForOtherHostsCanBeEndedAsTheShutdownHookDoes(@TempDir Path folder) throws Exception {
-        String own = "127.0.0.1:" + TestPorts.take();
+        String own = Ports.address();
         ApplicationContextRunner first = durable(folder)
                 .withPropertyValues(
                         "coracle.raft-address=" + own,
                         "coracle.members.1=" + own,
-                        "coracle.members.2=127.0.0.1:" + TestPorts.take(),
-                        "coracle.members.3=127.0.0.1:" + TestPorts.take());
+                        "coracle.members.2=127.0.0.1:" + Ports.free(),
+                        "coracle.members.3=127.0.0.1:" + Ports.free());
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
         Thread starting = new Thread(() -> first.run(context -> failure.complete(context.getStartupFailure())));
         starting.start();
@@ -334,9 +335,8 @@ class RaftHostAutoConfigurationTest {
     @Test
     @Tag("slow")
     void aMachineIsAddedOnePodAtATime(@TempDir Path folder) throws Exception {
-        List<String> members = IntStream.rangeClosed(1, 3)
-                .mapToObj(id -> "127.0.0.1:" + TestPorts.take())
-                .toList();
+        List<String> members =
+                IntStream.rangeClosed(1, 3).mapToObj(id -> Ports.address()).toList();
         AnnotationConfigApplicationContext[] pods = new AnnotationConfigApplicationContext[3];
         try {
             for (int pod = 0; pod < 3; pod++) {

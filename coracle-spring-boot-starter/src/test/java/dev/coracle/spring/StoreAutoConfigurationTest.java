@@ -8,6 +8,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Raft;
 import dev.coracle.StopReason;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +79,7 @@ class StoreAutoConfigurationTest {
     @Test
     void aMemberStartsThoughBeansAreLazyAndStopsAfterItsUsers(@TempDir Path folder) {
         ApplicationContextRunner durable = member.withPropertyValues(
-                        "coracle.store.raft-address=127.0.0.1:" + TestPorts.take(),
+                        "coracle.store.raft-address=127.0.0.1:" + Ports.free(),
                         "coracle.store.in-memory=false",
                         "coracle.store.data-directory=" + folder)
                 .withBean(Farewell.class);
@@ -108,7 +109,7 @@ class StoreAutoConfigurationTest {
         try {
             ApplicationContextRunner test = bare.withPropertyValues(
                     "coracle.in-memory=true",
-                    "coracle.store.raft-address=127.0.0.1:" + TestPorts.take(),
+                    "coracle.store.raft-address=127.0.0.1:" + Ports.free(),
                     "coracle.store.data-directory=" + folder);
             test.withPropertyValues(MEMBER).run(context -> assertThat(log.list).isEmpty());
             test.run(context -> assertThat(folder).isNotEmptyDirectory());
@@ -189,7 +190,7 @@ class StoreAutoConfigurationTest {
 
     @Test
     void aSecondGroupNeedsItsOwnPortAndDirectory(@TempDir Path folder) {
-        String address = "127.0.0.1:" + TestPorts.take();
+        String address = Ports.address();
         ApplicationContextRunner both = member.withBean(Sum.class)
                 .withPropertyValues("coracle.raft-address=" + address, "coracle.data-directory=" + folder);
         both.withPropertyValues("coracle.store.raft-address=" + address)

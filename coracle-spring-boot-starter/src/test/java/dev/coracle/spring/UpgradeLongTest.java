@@ -9,6 +9,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StopReason;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.ValueStateMachine.Next;
+import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -85,7 +86,7 @@ class UpgradeLongTest {
     Path folder;
 
     private final List<String> addresses =
-            Stream.generate(() -> "127.0.0.1:" + TestPorts.take()).limit(3).toList();
+            Stream.generate(Ports::address).limit(3).toList();
     private final Map<Long, Instance> instances = new ConcurrentHashMap<>();
     private final Map<Outcome, Semaphore> outcomes = new ConcurrentHashMap<>();
     private final AtomicLong applied = new AtomicLong();

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Member;
 import dev.coracle.RaftException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import dev.coracle.testsupport.Ports;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -31,10 +30,7 @@ class FirstMistakesTest {
 
     @Test
     void aFirstMemberThatDoesNotRunIsNamed() throws Exception {
-        String absent;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            absent = "127.0.0.1:" + socket.getLocalPort();
-        }
+        String absent = Ports.address();
         // Nobody calls this member, so the address by which it is listed does not matter.
         List<Member> members = List.of(Member.voter(1, "127.0.0.1:1"), Member.voter(2, absent));
         try (Store store = Store.builder()

@@ -3,14 +3,11 @@ package dev.coracle.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.cli.manual.Program.Run;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,16 +97,10 @@ class TutorialsTest {
                 .toList();
     }
 
-    /** The ports lie below those of outgoing connections, which could take one while its member is down. */
     private static Page withFreePorts(String name) throws IOException {
         String text = Page.read(name).text();
-        int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
         while (text.contains("127.0.0.1:61")) {
-            try (ServerSocket free = new ServerSocket(++port, 1, InetAddress.getLoopbackAddress())) {
-                text = text.replaceFirst("127\\.0\\.0\\.1:61\\d+", "127.0.0.1:" + free.getLocalPort());
-            } catch (BindException taken) {
-                // The next one.
-            }
+            text = text.replaceFirst("127\\.0\\.0\\.1:61\\d+", Ports.address());
         }
         return new Page(name, text);
     }

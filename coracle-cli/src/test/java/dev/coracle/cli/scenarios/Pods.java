@@ -5,18 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Member;
 import dev.coracle.commands.ClusterCommand;
 import dev.coracle.effects.Event;
-import java.io.IOException;
+import dev.coracle.testsupport.Ports;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,10 +22,6 @@ import picocli.CommandLine;
 /** The pods of one shape, in this process, and an operator who has their probes and the command line. */
 final class Pods implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-
-    /** Ports below those that the system hands out, so that no connection takes one while its pod is down. */
-    private static final AtomicInteger NEXT_PORT =
-            new AtomicInteger(17_000 + (int) (ProcessHandle.current().pid() % 10) * 200);
 
     private final Shape shape;
     private final Path directory;
@@ -45,20 +38,9 @@ final class Pods implements AutoCloseable {
     Pods(Shape shape, Path directory) {
         this.shape = shape;
         this.directory = directory;
-        addresses = Stream.generate(Pods::freeAddress).limit(shape.pods()).toList();
+        addresses = Ports.addresses(shape.pods());
         running = new Pod[shape.pods()];
         volumes = new int[shape.pods()];
-    }
-
-    private static String freeAddress() {
-        while (true) {
-            try (ServerSocket probe =
-                    new ServerSocket(NEXT_PORT.incrementAndGet(), 1, InetAddress.getLoopbackAddress())) {
-                return "127.0.0.1:" + probe.getLocalPort();
-            } catch (IOException taken) {
-                // The next one is tried.
-            }
-        }
     }
 
     /** Founds the cluster, and gives it a state. */

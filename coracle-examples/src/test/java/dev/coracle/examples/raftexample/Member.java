@@ -10,7 +10,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
-import dev.coracle.server.testing.Ports;
+import dev.coracle.testsupport.Ports;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalContents;
 import dev.coracle.wal.WalLocation;

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Message;
+import dev.coracle.testsupport.Keytool;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -52,38 +53,7 @@ class HttpTlsTest {
     private static KeyStore keysOf(long node) throws Exception {
         Path file = directory.resolve("node-" + node + ".p12");
         if (!Files.exists(file)) {
-            String keytool =
-                    Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-            String[] command = {
-                keytool,
-                "-J-XX:TieredStopAtLevel=1",
-                "-genkeypair",
-                "-alias",
-                "node",
-                "-keyalg",
-                "EC",
-                "-groupname",
-                "secp256r1",
-                "-dname",
-                node == 3 ? "CN=shop_store_3" : "CN=node-" + node,
-                "-ext",
-                "san=ip:127.0.0.1",
-                "-validity",
-                "2",
-                "-storetype",
-                "PKCS12",
-                "-keystore",
-                file.toString(),
-                "-storepass",
-                new String(PASSWORD)
-            };
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            assertThat(process.waitFor(RecordingInbound.PATIENCE_SECONDS, TimeUnit.SECONDS))
-                    .isTrue();
-            assertThat(process.exitValue()).isZero();
+            Keytool.selfSigned(file, new String(PASSWORD), "node", node == 3 ? "shop_store_3" : "node-" + node);
         }
         KeyStore keys = KeyStore.getInstance("PKCS12");
         try (InputStream in = Files.newInputStream(file)) {

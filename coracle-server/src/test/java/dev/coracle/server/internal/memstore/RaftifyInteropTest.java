@@ -19,7 +19,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.server.testing.Await;
-import dev.coracle.server.testing.Ports;
+import dev.coracle.testsupport.Ports;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.RaftServiceClient;
 import io.grpc.InsecureChannelCredentials;

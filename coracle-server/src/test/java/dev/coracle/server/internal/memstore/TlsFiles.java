@@ -1,7 +1,6 @@
 package dev.coracle.server.internal.memstore;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import dev.coracle.testsupport.Keytool;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -10,7 +9,6 @@ import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** An authority and one certificate by it for {@code localhost}, as the files that both kinds of nodes read. */
 final class TlsFiles {
@@ -25,15 +23,17 @@ final class TlsFiles {
         // RSA: Rust's TLS does not read what Java writes of an EC key.
         pair(store, "ca", "-dname", "CN=authority", "-ext", "bc:c");
         pair(store, HEIR, "-dname", "CN=localhost");
-        keytool(
+        Keytool.run(
                 store,
+                PASSWORD,
                 "-certreq",
                 "-alias",
                 HEIR,
                 "-file",
                 folder.resolve("request").toString());
-        keytool(
+        Keytool.run(
                 store,
+                PASSWORD,
                 "-gencert",
                 "-alias",
                 "ca",
@@ -46,8 +46,9 @@ final class TlsFiles {
                 "san=dns:localhost,ip:127.0.0.1",
                 "-validity",
                 "2");
-        keytool(
+        Keytool.run(
                 store,
+                PASSWORD,
                 "-exportcert",
                 "-alias",
                 "ca",
@@ -71,19 +72,6 @@ final class TlsFiles {
         List<String> arguments = new ArrayList<>(
                 List.of("-genkeypair", "-alias", alias, "-keyalg", "RSA", "-keysize", "2048", "-validity", "2"));
         arguments.addAll(List.of(more));
-        keytool(store, arguments.toArray(String[]::new));
-    }
-
-    private static void keytool(Path store, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        command.addAll(List.of(arguments));
-        command.addAll(List.of("-storetype", "PKCS12", "-keystore", store.toString(), "-storepass", PASSWORD));
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(process.exitValue()).as(String.join(" ", command)).isZero();
+        Keytool.run(store, PASSWORD, arguments.toArray(String[]::new));
     }
 }

@@ -15,7 +15,7 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.internal.memstore.HashStore;
 import dev.coracle.server.internal.memstore.MapCommand;
 import dev.coracle.server.internal.memstore.MapRoutes;
-import dev.coracle.server.testing.Ports;
+import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

@@ -1,0 +1,67 @@
+package dev.coracle.testsupport;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Loopback ports that no other test gets, in this JVM or another. So a stopped member finds its port free again, and calls to it
+ * reach no other cluster. A JVM claims a block of ports by listening on the first of them. Thread-safe.
+ */
+public final class Ports {
+    private static final int FIRST = 10_000;
+
+    /** Linux gives the ports from 32,768 on to outgoing connections. */
+    private static final int END = 32_000;
+
+    private static final int BLOCK = 500;
+
+    /** Kept open until the JVM ends. */
+    private static final List<ServerSocket> CLAIMS = new ArrayList<>();
+
+    private static int next = FIRST;
+
+    private Ports() {}
+
+    /** Returns a port on which nobody listens. */
+    public static synchronized int free() {
+        while (next < END) {
+            int port = next++;
+            boolean beginsBlock = port % BLOCK == 0;
+            try {
+                ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+                if (!beginsBlock) {
+                    socket.close();
+                    return port;
+                }
+                CLAIMS.add(socket);
+            } catch (BindException taken) {
+                if (beginsBlock) {
+                    next = port + BLOCK;
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        throw new IllegalStateException("the ports from " + FIRST + " to " + END + " are used up, "
+                + CLAIMS.size() * BLOCK + " of them by this JVM; run fewer tests at once");
+    }
+
+    /** Returns {@code 127.0.0.1:PORT} with a free port. */
+    public static String address() {
+        return "127.0.0.1:" + free();
+    }
+
+    /** Returns a modifiable list of different addresses with free ports. */
+    public static List<String> addresses(int count) {
+        List<String> addresses = new ArrayList<>();
+        while (addresses.size() < count) {
+            addresses.add(address());
+        }
+        return addresses;
+    }
+}
