@@ -10,6 +10,7 @@ import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.version.RequireVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -195,6 +196,17 @@ public final class ClusterClient implements AutoCloseable {
     /** Compares the members' states, as {@link Raft#verify} does. Fails with an {@link IOException} if no member answers. */
     public CompletableFuture<Verification> verify(Duration timeout) {
         return calls.verify(requests, timeout);
+    }
+
+    /**
+     * Makes the cluster require a level of Coracle, a version of the application, or both; 0 leaves one as it is. <b>Older versions
+     * cannot start in it afterwards.</b> Fails with a {@link RaftException} unless all members answer and have that version. It can be repeated.
+     *
+     * @throws IllegalArgumentException if the level is not known, or both are 0
+     * @see EntryInfo#requiredApplicationVersion
+     */
+    public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
+        return requests.sendVoid(RequireVersionTask.ofOperator(level, applicationVersion));
     }
 
     /** The effects of a cluster of single members. For a group of hosts, use {@link HostClient#effects}. */

@@ -13,29 +13,45 @@ public final class EntryInfo {
     private final long index;
     private final long timeMillis;
     private final int requiredLevel;
+    private final int requiredApplicationVersion;
 
     private final @Nullable Effects<?> effects;
 
-    private EntryInfo(long index, long timeMillis, int requiredLevel, @Nullable Effects<?> effects) {
+    private EntryInfo(
+            long index,
+            long timeMillis,
+            int requiredLevel,
+            int requiredApplicationVersion,
+            @Nullable Effects<?> effects) {
         this.effects = effects;
         this.index = index;
         this.timeMillis = timeMillis;
         this.requiredLevel = requiredLevel;
+        this.requiredApplicationVersion = requiredApplicationVersion;
     }
 
     /** An entry for tests of state machines; {@code time} is null for an entry without one. */
     public static EntryInfo of(long index, @Nullable Instant time) {
-        return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0, null);
+        return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0, 0, null);
     }
 
     /** The same entry with another {@link #requiredLevel}. */
     public EntryInfo withRequiredLevel(int level) {
-        return level == requiredLevel ? this : new EntryInfo(index, timeMillis, level, effects);
+        return level == requiredLevel
+                ? this
+                : new EntryInfo(index, timeMillis, level, requiredApplicationVersion, effects);
+    }
+
+    /** The same entry with another {@link #requiredApplicationVersion}. */
+    public EntryInfo withRequiredApplicationVersion(int version) {
+        return version == requiredApplicationVersion
+                ? this
+                : new EntryInfo(index, timeMillis, requiredLevel, version, effects);
     }
 
     /** The same entry with {@link #effects}. */
     public EntryInfo withEffects(Effects<?> value) {
-        return new EntryInfo(index, timeMillis, requiredLevel, value);
+        return new EntryInfo(index, timeMillis, requiredLevel, requiredApplicationVersion, value);
     }
 
     /** What an {@code ActiveStateMachine} gets with this entry's command; empty for other machines. */
@@ -64,6 +80,14 @@ public final class EntryInfo {
      */
     public int requiredLevel() {
         return requiredLevel;
+    }
+
+    /**
+     * The {@linkplain RaftBuilder#applicationVersion version of the application} that the group's log requires at this entry, or 0. It is
+     * the same on every member and in every replay, and no older version applies the entry. So a new rule that depends on it begins at one entry.
+     */
+    public int requiredApplicationVersion() {
+        return requiredApplicationVersion;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.base.HostAndPort;
@@ -19,6 +20,7 @@ import dev.coracle.internal.membership.RemoveLostTask;
 import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.version.RequireVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -240,6 +242,11 @@ public final class HostClient implements AutoCloseable {
 
     /** Deletes a group, as {@link RaftHost#delete} does. Fails with an {@link IOException} that has the reason, and can be repeated. */
     public CompletableFuture<Boolean> delete(String name) {
+        return deleteAndReport(name).thenApply(DeletionReport::existed);
+    }
+
+    /** Like {@link #delete}, and tells which effects were dropped. */
+    public CompletableFuture<DeletionReport> deleteAndReport(String name) {
         return placement.delete(name).whenComplete((found, error) -> forget(name));
     }
 
@@ -279,7 +286,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException what the stream throws, or why the backup or the hosts do not allow it
      */
     public List<String> restore(GroupRestore restore) throws IOException {
-        List<String> names = restore.run(new LiveRestore(calls, world));
+        List<String> names = restore.run(new LiveRestore(calls, rootRequests, world));
         names.stream().map(GroupNames::setOf).distinct().forEach(this::forget);
         return names;
     }
@@ -357,9 +364,30 @@ public final class HostClient implements AutoCloseable {
         return administration.verify(group, timeout);
     }
 
+    /**
+     * Makes the cluster require a level of Coracle, a version of the application, or both; 0 leaves one as it is. <b>Older versions
+     * cannot start in it afterwards.</b> Fails with a {@link RaftException} unless all hosts answer and have that version. It can be repeated.
+     *
+     * @throws IllegalArgumentException if the level is not known, or both are 0
+     * @see EntryInfo#requiredApplicationVersion
+     */
+    public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
+        return rootRequests.sendVoid(RequireVersionTask.ofOperator(level, applicationVersion));
+    }
+
     /** The effects of a group, such as {@code accounts/3}. Its requests fail with an {@link IOException} if there is no such group. */
     public EffectsControl effects(String group) {
         return administration.effects(group);
+    }
+
+    /** Lists the groups that disagree about their messages since a restore or a recovery. Fails with an {@link IOException} without a majority of the hosts. */
+    public CompletableFuture<GapReport> gaps() {
+        return placement.gaps(false);
+    }
+
+    /** {@linkplain EffectsControl#acceptGap Accepts} all {@link #gaps}, and lists them. Repeat it while the report has problems. */
+    public CompletableFuture<GapReport> acceptGaps() {
+        return placement.gaps(true);
     }
 
     /** Hands a group's leadership to its replica on a host, as {@link Raft#transferLeadership} does. */

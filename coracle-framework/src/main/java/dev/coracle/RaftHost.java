@@ -2,6 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
@@ -181,8 +182,18 @@ public final class RaftHost implements AutoCloseable {
      * Deletes a group or a set of shards <b>with all its data</b>, and tells whether there was one. Completes when the group takes no
      * more commands, or when only hosts that are silent still run it; its name is then not free until they are back or removed.
      * Fails with a {@link RaftException} while a host declares it.
+     *
+     * <p>The group first refuses commands, and its events and messages get half of the request's time to leave. The request times out while they
+     * are still leaving. Those that cannot leave are dropped with a warning, and so are the timers.
      */
     public CompletableFuture<Boolean> delete(String name) {
+        return host.request((deadlineNanos, reply) -> host.admin()
+                .deleter()
+                .delete(name, deadlineNanos, Replies.onDone(reply, report -> reply.done(report.existed()))));
+    }
+
+    /** Like {@link #delete}, and tells which effects were dropped. */
+    public CompletableFuture<DeletionReport> deleteAndReport(String name) {
         return host.request((deadlineNanos, reply) -> host.admin().deleter().delete(name, deadlineNanos, reply));
     }
 

@@ -325,7 +325,7 @@ class EffectsTest {
         raft.close();
 
         assertThat(Files.readString(directory.resolve("a/cluster")))
-                .containsPattern("format\\W+5")
+                .containsPattern("format\\W+[56]")
                 .containsPattern("lowest-level\\W+6");
         assertThat(start(builder("a", new Journal()))
                         .propose("b", Once.key("k"))

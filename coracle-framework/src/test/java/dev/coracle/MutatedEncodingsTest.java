@@ -153,7 +153,8 @@ class MutatedEncodingsTest {
                 confirmed,
                 new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5),
                 new Version(3, 2),
-                "application:a.b=c");
+                "application:a.b=c",
+                3);
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
         Path file = directory.resolve(ClusterFile.NAME);

@@ -68,7 +68,8 @@ import picocli.CommandLine.Spec;
             ClusterOperations.Transfer.class,
             ClusterOperations.Snapshot.class,
             VerifyCommand.class,
-            EffectsCommand.class
+            EffectsCommand.class,
+            RequireCommand.class
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {

@@ -1,9 +1,11 @@
 package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.HostClient;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.GapReport;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -20,7 +22,10 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:it is done", "1:a group does not answer, or refuses", "2:wrong arguments"})
 final class EffectsCommand extends ClusterOperations.Operation {
-    @Option(names = "--release", description = "Lets a cluster that was restored or recovered publish its events.")
+    @Option(
+            names = "--release",
+            description =
+                    "Lets a cluster that was restored or recovered publish its events, and a copy run its timers and messages too.")
     private boolean release;
 
     @Option(
@@ -39,6 +44,17 @@ final class EffectsCommand extends ClusterOperations.Operation {
                     "Continues the messages to a group that was restored from another moment, or returns those to one that is gone.")
     private @Nullable String recipient;
 
+    @Option(names = "--accept-gaps", description = "On hosts: accepts the gaps between all groups, and lists them.")
+    private boolean acceptGaps;
+
+    @Option(
+            names = "--timers",
+            paramLabel = "N",
+            arity = "0..1",
+            fallbackValue = "20",
+            description = "Lists the N timers that are due next; 20 without a number.")
+    private @Nullable Integer timers;
+
     @Mixin
     private GroupChoice groups;
 
@@ -47,6 +63,12 @@ final class EffectsCommand extends ClusterOperations.Operation {
         if ((topic == null) != (upTo == null)) {
             throw new IllegalArgumentException(
                     "--drop and --up-to: give both or neither; without them, this command shows the ids");
+        }
+        if (timers != null && (timers < 1 || timers > 1000)) {
+            throw new IllegalArgumentException("--timers: " + timers + " must be from 1 to 1000");
+        }
+        if (acceptGaps) {
+            return acceptAllGaps(client, out);
         }
         EffectId last = upTo == null ? EffectId.NONE : EffectId.parse(upTo);
         if (!groups.appliesTo(client)) {
@@ -57,14 +79,57 @@ final class EffectsCommand extends ClusterOperations.Operation {
             throw new IllegalArgumentException(
                     "--group: name one group or shard, such as accounts/3, since each has its own ids and gaps");
         }
+        try (HostClient hosts = cluster.openHosts()) {
+            // The search lets each sender know its gaps. Without it, the groups still tell all else.
+            hosts.gaps().handle((report, failure) -> report).join();
+        }
         return groups.forEach(cluster, out, (hosts, group) -> {
             perform(hosts.effects(group), last).forEach(line -> out.println(GroupTable.visible(group + ": " + line)));
             return true;
         });
     }
 
+    private int acceptAllGaps(ClusterClient client, PrintWriter out) throws IOException {
+        if (groups.isGiven() || topic != null || recipient != null || release || timers != null) {
+            throw new IllegalArgumentException(
+                    "--accept-gaps: is for all groups, and goes with no other choice; for one gap, use --group and --accept-gap");
+        }
+        RunningCluster.requireHosts(client, "--accept-gaps");
+        try (HostClient hosts = cluster.openHosts()) {
+            GapReport report = RunningCluster.await(hosts.acceptGaps());
+            print(report, out);
+            out.println("accepted gaps: " + report.gaps().size());
+            return report.problems().isEmpty() ? 0 : 1;
+        }
+    }
+
+    /** Lists the gaps that a restore or a recovery has left. That has succeeded, so this never fails. */
+    static void warnOfGaps(HostClient hosts, PrintWriter out) {
+        try {
+            GapReport report = RunningCluster.await(hosts.gaps());
+            print(report, out);
+            if (!report.gaps().isEmpty()) {
+                out.println(
+                        "warning: these messages wait; correct your data, and go on with `cluster effects --accept-gaps`");
+            }
+        } catch (CommandFailedException e) {
+            out.println(GroupTable.visible(
+                    "warning: look for gaps with `cluster effects`; this search has failed: " + e.getMessage()));
+        }
+    }
+
+    private static void print(GapReport report, PrintWriter out) {
+        report.gaps()
+                .forEach(gap -> out.println(GroupTable.visible("gap from " + gap.sender() + " to " + gap.recipient()
+                        + ": delivered up to " + gap.delivered() + ", received up to " + gap.received())));
+        report.problems()
+                .forEach((group, problem) ->
+                        out.println(GroupTable.visible("warning: " + group + " may have gaps: " + problem)));
+    }
+
     /** Returns the lines of the status afterwards. */
     private List<String> perform(EffectsControl effects, EffectId last) {
+        List<String> lines = new ArrayList<>();
         if (topic != null) {
             if (RunningCluster.await(effects.status()).backlogs().stream()
                     .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
@@ -72,7 +137,12 @@ final class EffectsCommand extends ClusterOperations.Operation {
                 throw new IllegalArgumentException("--drop: \"" + GroupTable.visible(topic)
                         + "\" has no pending events; without options, this command lists the topics that have");
             }
+            // A leader of level 7 does not count.
+            String count = effects.countEvents(topic, last)
+                    .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
+                    .join();
             RunningCluster.await(effects.dropEvents(topic, last));
+            lines.add("discarded events of " + topic + ": " + count);
         }
         if (recipient != null) {
             RunningCluster.await(effects.acceptGap(recipient));
@@ -84,18 +154,28 @@ final class EffectsCommand extends ClusterOperations.Operation {
         if (status.usage().isEmpty()) {
             return List.of("no effects");
         }
-        List<String> lines = new ArrayList<>();
+
         lines.add("timers " + status.timers()
                 + (status.overdue().toSeconds() > 0
                         ? " (one due for " + status.overdue().toSeconds() + " s)"
                         : "")
                 + ", keys " + status.keys() + ", returned messages " + status.returned()
-                + (status.publishersHeld() ? "; publishers wait for --release" : ""));
+                + (status.refusedTimers() > 0 ? ", refused timers " + status.refusedTimers() : "")
+                + (status.copyHeld()
+                        ? "; this copy's events, timers and messages wait for --release"
+                        : status.publishersHeld() ? "; publishers wait for --release" : "")
+                + (status.active() && !status.recorded()
+                        ? "; changed rules are not detected before `cluster require --level 8`"
+                        : ""));
         for (EffectsStatus.Backlog backlog : status.backlogs()) {
             lines.add((backlog.kind() == EffectsStatus.Kind.EVENTS ? "events of " : "messages to ") + backlog.name()
                     + ": " + backlog.count()
                     + " for " + backlog.age().toSeconds() + " s, from " + backlog.oldest() + " to " + backlog.newest()
                     + (backlog.problem().isEmpty() ? "" : "; " + backlog.problem()));
+        }
+        status.gaps().forEach(gap -> lines.add("gap to " + gap.recipient() + ": " + gap.text()));
+        if (timers != null) {
+            RunningCluster.await(effects.timers(timers)).forEach(timer -> lines.add("timer " + timer));
         }
         return lines;
     }

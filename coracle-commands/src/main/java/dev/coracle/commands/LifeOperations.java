@@ -1,5 +1,6 @@
 package dev.coracle.commands;
 
+import dev.coracle.DeletionReport;
 import dev.coracle.GroupRecovery;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
@@ -66,10 +67,12 @@ final class LifeOperations {
         @Override
         int run(HostClient hosts, PrintWriter out) {
             Confirmation.require("All data of this group is deleted for good.", "the group's name", group, yes);
-            if (!RunningCluster.await(hosts.delete(group))) {
+            DeletionReport report = RunningCluster.await(hosts.deleteAndReport(group));
+            if (!report.existed()) {
                 throw new CommandFailedException(GroupTable.visible("there is no group \"" + group + "\""));
             }
             out.println(group + " is deleted");
+            report.lines().forEach(line -> out.println("warning: " + GroupTable.visible(line)));
             RunningCluster.await(hosts.placement()).obstacles().stream()
                     .filter(obstacle -> obstacle.contains("\"" + group + "\"") || obstacle.contains("\"" + group + "/"))
                     .forEach(obstacle -> out.println("warning: " + GroupTable.visible(obstacle)));
@@ -122,6 +125,7 @@ final class LifeOperations {
             }
             out.println("done; `cluster groups " + group + "` shows when it has all its replicas again");
             warnOfPause(hosts, out);
+            EffectsCommand.warnOfGaps(hosts, out);
             return 0;
         }
     }
@@ -171,6 +175,7 @@ final class LifeOperations {
                                     + " last token in each resource that checks them, and restart etcd's clients");
                 }
                 warnOfPause(hosts, out);
+                EffectsCommand.warnOfGaps(hosts, out);
                 return 0;
             } catch (NoSuchFileException e) {
                 throw new CommandFailedException("there is no file " + file);

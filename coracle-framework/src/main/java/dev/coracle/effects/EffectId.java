@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  *
  * @param term the term of the command's entry
  * @param index the index of that entry
- * @param position counts the effects of that command from 0
+ * @param position rises among the events of that command, and among its messages
  */
 public record EffectId(long term, long index, int position) implements Comparable<EffectId> {
     /** Less than the id of any effect. */

@@ -1,6 +1,7 @@
 package dev.coracle.effects;
 
 import dev.coracle.RaftException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,20 @@ public interface EffectsControl {
     /** Asks what is pending, and why. */
     CompletableFuture<EffectsStatus> status();
 
-    /** Lets a cluster that was restored or recovered publish its events. Does nothing in another cluster. */
+    /** Lists the timers that are due next, in their order: up to {@code limit}, which must be from 1 to 1,000. */
+    default CompletableFuture<List<PendingTimer>> timers(int limit) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("timers"));
+    }
+
+    /** Counts the events that {@link #dropEvents} would discard now. */
+    default CompletableFuture<Long> countEvents(String topic, EffectId upTo) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("countEvents"));
+    }
+
+    /**
+     * Lets a cluster that was restored or recovered publish its events. A group that was restored under another name also fires its timers
+     * and sends its messages from then on. Does nothing in another cluster.
+     */
     CompletableFuture<@Nullable Void> releasePublishers();
 
     /** Discards the pending events of a topic up to and including an id. A batch that is on its way may still arrive. */
@@ -20,8 +34,8 @@ public interface EffectsControl {
 
     /**
      * Continues the messages to a group that disagrees about the last one, as groups do that were restored from different
-     * moments. What lies between those moments stays lost, or stays applied without its cause. Refused unless the leader
-     * has found such a gap.
+     * moments. What lies between those moments stays lost, or stays applied without its cause. Refused unless there
+     * is such a gap.
      *
      * <p>A restored group also waits for a recipient that was deleted. This call then has its messages returned.
      *

@@ -15,6 +15,10 @@ import java.util.List;
  * @param keys the number of {@linkplain Once keys} that are kept, some of which may have expired
  * @param returned how many of this group's messages have ever been returned
  * @param usage the memory of the backlogs, the timers and the keys against their limits; empty if the group uses none of them
+ * @param copyHeld whether timers and messages wait for the release too, since the group was restored under another name
+ * @param recorded whether the log records the effects, by which a changed application is detected. That needs level 8
+ * @param refusedTimers how many commands of timers the member has refused since its start
+ * @param gaps the gaps that the leader has found in this group's messages; empty on followers
  */
 public record EffectsStatus(
         boolean active,
@@ -24,7 +28,11 @@ public record EffectsStatus(
         Duration overdue,
         long keys,
         long returned,
-        List<Usage> usage) {
+        List<Usage> usage,
+        boolean copyHeld,
+        boolean recorded,
+        long refusedTimers,
+        List<Gap> gaps) {
     /** What a backlog consists of. */
     public enum Kind {
         /** The events of a topic. */
@@ -51,5 +59,19 @@ public record EffectsStatus(
     public EffectsStatus {
         backlogs = List.copyOf(backlogs);
         usage = List.copyOf(usage);
+        gaps = List.copyOf(gaps);
+    }
+
+    /** The status of a member of level 7. */
+    public EffectsStatus(
+            boolean active,
+            boolean publishersHeld,
+            List<Backlog> backlogs,
+            long timers,
+            Duration overdue,
+            long keys,
+            long returned,
+            List<Usage> usage) {
+        this(active, publishersHeld, backlogs, timers, overdue, keys, returned, usage, false, false, 0, List.of());
     }
 }

@@ -54,10 +54,16 @@ public final class RecordingEffects<C> implements Effects<C> {
 
     private Instant now;
     private long index = 1;
+    private int applicationVersion;
 
     /** Begins at a time. */
     public RecordingEffects(Instant now) {
         this.now = now;
+    }
+
+    /** Sets the {@link EntryInfo#requiredApplicationVersion} of the commands that follow. It is 0 at first. */
+    public void requireApplicationVersion(int version) {
+        applicationVersion = version;
     }
 
     /** The events of a topic so far. */
@@ -107,7 +113,7 @@ public final class RecordingEffects<C> implements Effects<C> {
     /** Each call has a greater index, since this class does not see where a command ends. */
     @Override
     public EntryInfo entry() {
-        return EntryInfo.of(index++, now);
+        return EntryInfo.of(index++, now).withRequiredApplicationVersion(applicationVersion);
     }
 
     @Override

@@ -2,14 +2,29 @@ package dev.coracle.effects;
 
 import java.util.Optional;
 
-/** A message that its recipient has refused, and has therefore not applied. */
+/** A message that has come back to its sender. Its {@link #kind} tells whether the recipient may have applied it. */
 public final class Returned {
+    /** Why a message has come back. */
+    public enum Kind {
+        /** The recipient has refused it, or does not exist. It was not applied. */
+        REFUSED,
+        /** The recipient was deleted before it confirmed the message, and may have applied it. */
+        RECIPIENT_DELETED
+    }
+
+    private final Kind kind;
     private final String recipient;
     private final String reason;
     private final byte[] command;
 
     /** Creates one from an encoded command. */
     public Returned(String recipient, String reason, byte[] command) {
+        this(Kind.REFUSED, recipient, reason, command);
+    }
+
+    /** The same for any kind. */
+    public Returned(Kind kind, String recipient, String reason, byte[] command) {
+        this.kind = kind;
         this.recipient = recipient;
         this.reason = reason;
         this.command = command.clone();
@@ -18,6 +33,11 @@ public final class Returned {
     /** Creates one for a test. */
     public static <C> Returned of(Recipient<C> recipient, C command, String reason) {
         return new Returned(recipient.name(), reason, recipient.commands().encode(command));
+    }
+
+    /** Why it has come back, for programs. */
+    public Kind kind() {
+        return kind;
     }
 
     /** The {@linkplain Recipient#name name} of the group or of the set of shards. */

@@ -111,7 +111,8 @@ public record RestoredLog(
                         Ids.byId(),
                         ClusterFile.Past.NONE,
                         Version.NONE,
-                        runs)
+                        runs,
+                        0)
                 .inNewCluster(clusterId);
     }
 }

@@ -206,4 +206,9 @@ public record GroupRow(
             throw new MalformedException("group", String.valueOf(e.getMessage()));
         }
     }
+
+    /** Whether it was restored into running hosts, or recovered. */
+    public boolean isRestored() {
+        return firstMembers.isEmpty();
+    }
 }

@@ -4,7 +4,6 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.Verification;
 import dev.coracle.effects.EffectsControl;
-import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
@@ -13,9 +12,9 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.effects.leader.ControlClient;
-import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
@@ -163,14 +162,14 @@ public final class GroupAdministration {
         return new ControlClient(
                 new ControlClient.Sender() {
                     @Override
-                    public <T extends @Nullable Object> CompletableFuture<T> send(
-                            ControlTask task, Function<EffectsStatus, T> result) {
+                    public <A, T extends @Nullable Object> CompletableFuture<T> send(
+                            LeaderTask<A> task, Function<A, T> result) {
                         long deadlineNanos = innerDeadline(calls.timeout());
                         return run(name, calls.timeout(), group -> {
                             PendingRequests requests = groups.forOperator(group.row());
-                            CompletableFuture<EffectsStatus> status = new CompletableFuture<>();
-                            new Attempt<>(requests.route(), task, deadlineNanos, completing(status, requests)).begin();
-                            return status.thenApply(result);
+                            CompletableFuture<A> answer = new CompletableFuture<>();
+                            new Attempt<>(requests.route(), task, deadlineNanos, completing(answer, requests)).begin();
+                            return answer.thenApply(result);
                         });
                     }
                 },

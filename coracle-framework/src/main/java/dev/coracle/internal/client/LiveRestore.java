@@ -20,8 +20,10 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.EntryId;
@@ -45,6 +47,7 @@ public final class LiveRestore {
     private static final long RENEWAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final OperatorCalls calls;
+    private final PendingRequests root;
     private final World world;
     private final MembersReply hosts;
 
@@ -56,8 +59,9 @@ public final class LiveRestore {
     private long renewedNanos;
 
     /** Asks for the hosts. */
-    public LiveRestore(OperatorCalls calls, World world) throws IOException {
+    public LiveRestore(OperatorCalls calls, PendingRequests root, World world) throws IOException {
         this.calls = calls;
+        this.root = root;
         this.world = world;
         hosts = await(calls.run(calls.timeout(), calls::find));
         terms = new ReplacedTerms(calls, hosts, world);
@@ -155,6 +159,12 @@ public final class LiveRestore {
         if (restored.required().level() > Version.LEVEL) {
             throw new IOException(
                     "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
+        }
+        if (restored.required().level() > Version.PLACEMENT.level()) {
+            // Any host may get a replica. The catalogue's command requires only its own level.
+            await(root.sendVoid(
+                            RequireVersionTask.ofOperator(restored.required().level(), 0))
+                    .thenApply(done -> true));
         }
         EntryId last = group.found(
                 restored.last(),

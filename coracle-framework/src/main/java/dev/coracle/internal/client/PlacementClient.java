@@ -1,11 +1,13 @@
 package dev.coracle.internal.client;
 
+import dev.coracle.DeletionReport;
 import dev.coracle.GroupRecovery;
 import dev.coracle.PlacementStatus;
+import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.effects.leader.ReportCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.RecoveryCall;
@@ -36,11 +38,15 @@ public record PlacementClient(OperatorCalls calls) {
                 CallKind.CREATE_GROUP, timed(new ByteWriter().text(group).text(type)));
     }
 
-    public CompletableFuture<Boolean> delete(String group) {
+    public CompletableFuture<DeletionReport> delete(String group) {
         return call(
                 CallKind.DELETE_GROUP,
                 timed(new ByteWriter().text(group)),
-                reply -> new ByteReader(reply).bool("found"));
+                reply -> ReportCodec.decodeDeletion(group, reply));
+    }
+
+    public CompletableFuture<GapReport> gaps(boolean accepts) {
+        return call(CallKind.GAPS, timed(new ByteWriter().bool(accepts)), ReportCodec::decodeGaps);
     }
 
     public CompletableFuture<GroupRecovery> recover(String group, boolean dryRun, Consumer<LastEvent> listener) {

@@ -44,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * @param past the former members; only for raft-rs's dialect, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
  * @param kind what the cluster runs; {@link Kinds#NONE} if an older version wrote the file last
+ * @param newFounders the number of the cluster's founders, if this node was one, and only level 8 or later has ever written the file;
+ *     otherwise 0. Earlier levels drop it
  */
 public record ClusterFile(
         Dialect dialect,
@@ -58,7 +60,8 @@ public record ClusterFile(
         SortedMap<Long, Long> confirmed,
         Past past,
         Version floor,
-        String kind) {
+        String kind,
+        int newFounders) {
     /**
      * The record of former members.
      *
@@ -93,9 +96,9 @@ public record ClusterFile(
      * Format 2 is written only with a floor. It keeps out the releases that would not check the floor. Format 3 is the same
      * for a floor with checkpoints, and keeps out the tools that would back them up without their files. Format 4
      * is for a floor from level 5 on, which says in {@code on-disk} whether it includes checkpoints. Format 5 is the
-     * same from level 6 on, and keeps out the tools of level 5.
+     * same from level 6 on, and keeps out the tools of level 5. Format 6 does that from level 8 on.
      */
-    private static final int FORMAT = 5;
+    private static final int FORMAT = 6;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -147,7 +150,8 @@ public record ClusterFile(
                 confirmed,
                 past,
                 floor.max(version),
-                kind);
+                kind,
+                newFounders);
     }
 
     public ClusterFile withKind(String newKind) {
@@ -164,7 +168,8 @@ public record ClusterFile(
                 confirmed,
                 past,
                 floor,
-                newKind);
+                newKind,
+                newFounders);
     }
 
     /** Returns a copy in which this node is the only member of a new cluster. */
@@ -184,7 +189,8 @@ public record ClusterFile(
                 Ids.byId(),
                 past,
                 floor,
-                kind);
+                kind,
+                0);
     }
 
     /** Returns a copy with new values for the fields that can change within one cluster. */
@@ -207,7 +213,8 @@ public record ClusterFile(
                 newConfirmed,
                 newPast,
                 floor,
-                kind);
+                kind,
+                newFounders);
     }
 
     /** Reads a directory's cluster file; returns null if there is none. */
@@ -252,7 +259,7 @@ public record ClusterFile(
     /** The lowest format that holds the floor. Versions below the floor refuse it, and ask for a newer one. */
     private int format() {
         if (floor.isFlagged()) {
-            return floor.covers(Version.EFFECTS) ? FORMAT : 4;
+            return floor.covers(Version.RECORDED_EFFECTS) ? FORMAT : floor.covers(Version.EFFECTS) ? 5 : 4;
         }
         return floor.isNone() ? 1 : floor.onDisk() ? 3 : 2;
     }
@@ -286,6 +293,9 @@ public record ClusterFile(
         // Older versions skip these keys because they contain no dot.
         if (!kind.isEmpty()) {
             line(text, "kind", kind);
+        }
+        if (newFounders > 0) {
+            line(text, "new-founders", Integer.toString(newFounders));
         }
         if (!past.removed().isEmpty()) {
             line(
@@ -361,7 +371,8 @@ public record ClusterFile(
                     confirmed,
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
                     format.equals("1") ? Version.NONE : floor(path, values),
-                    values.getOrDefault("kind", Kinds.NONE));
+                    values.getOrDefault("kind", Kinds.NONE),
+                    Integer.parseInt(values.getOrDefault("new-founders", "0")));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }

@@ -1,11 +1,13 @@
 package dev.coracle.internal.hosts;
 
+import dev.coracle.DeletionReport;
+import dev.coracle.effects.GapReport;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.effects.leader.ReportCodec;
 import dev.coracle.internal.hosts.admin.GroupAdmin;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Receiver;
@@ -26,6 +28,7 @@ record AdminCalls(long host, GroupAdmin admin, Clock clock) {
         table.on(CallKind.REPAIR_REPLICA, this::repair);
         table.on(CallKind.REPLICA_FACTS, this::sendFacts);
         table.on(CallKind.RESTORE, this::restore);
+        table.on(CallKind.GAPS, this::findGaps);
     }
 
     private void create(ByteReader in, Responder responder) throws MalformedException {
@@ -33,9 +36,13 @@ record AdminCalls(long host, GroupAdmin admin, Clock clock) {
     }
 
     private void delete(ByteReader in, Responder responder) throws MalformedException {
-        Reply<Boolean> reply = CallTable.answering(
-                responder, found -> new ByteWriter().bool(found).toByteArray());
+        Reply<DeletionReport> reply = CallTable.answering(responder, ReportCodec::encode);
         admin.deleter().delete(in.text("group"), deadline(in), reply);
+    }
+
+    private void findGaps(ByteReader in, Responder responder) throws MalformedException {
+        Reply<GapReport> reply = CallTable.answering(responder, ReportCodec::encode);
+        admin.gaps().find(in.bool("accepts"), deadline(in), reply);
     }
 
     private void recover(ByteReader in, Responder responder) throws MalformedException {

@@ -197,7 +197,8 @@ final class GroupHosting implements Hosting {
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new CutSender(replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
                 GroupAdmin.of(
-                        root.node().id(),
+                        root.node(),
+                        file.clusterId(),
                         placement.editor(),
                         replicas,
                         declared,
@@ -251,6 +252,7 @@ final class GroupHosting implements Hosting {
         }
         try {
             parts().replicas().follow(state);
+            parts().admin().gaps().onState(state);
             following.complete(Done.DONE);
         } catch (StorageException e) {
             lifecycle.fail(e);

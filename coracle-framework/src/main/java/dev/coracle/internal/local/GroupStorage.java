@@ -3,6 +3,7 @@ package dev.coracle.internal.local;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.SkipFiles;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ public interface GroupStorage {
 
     /** Keeps other members from the files after the stop, since a state machine that hangs may still write to them. */
     void keepLockedUntil(CompletableFuture<?> released);
+
+    /** Where the member notes that its effects have agreed with the log. */
+    AgreementStore agreements();
 
     /** The free space, or -1 if unknown. May block. */
     long usableBytes();

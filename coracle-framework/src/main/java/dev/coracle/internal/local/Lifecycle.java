@@ -1,6 +1,7 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.StopReason;
+import dev.coracle.internal.state.EffectHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -45,7 +46,16 @@ public final class Lifecycle {
     /** Whether the member has stopped for a reason that may lie in its files: it was not closed, and no command threw. */
     public boolean suspectsFiles() {
         StopReason reason = stopReason.get();
-        return reason != null && reason.kind() == StopReason.Kind.FAILED && !reason.equals(commandFailure);
+        return reason != null
+                && reason.kind() == StopReason.Kind.FAILED
+                && !reason.equals(commandFailure)
+                && !contradictsLog();
+    }
+
+    /** Whether the member has stopped because its application gives commands other effects than the log has. */
+    public boolean contradictsLog() {
+        StopReason reason = stopReason.get();
+        return reason != null && reason.cause() instanceof EffectHandler.MismatchException;
     }
 
     public boolean hasStopped() {

@@ -8,13 +8,18 @@ import dev.coracle.internal.effects.leader.Admission;
 import dev.coracle.internal.effects.leader.BeginPolicy;
 import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.effects.leader.ClockHandover;
+import dev.coracle.internal.effects.leader.Closure;
 import dev.coracle.internal.effects.leader.Control;
+import dev.coracle.internal.effects.leader.DigestLogger;
 import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.effects.leader.EffectReport;
 import dev.coracle.internal.effects.leader.EffectThread;
 import dev.coracle.internal.effects.leader.EntryClock;
+import dev.coracle.internal.effects.leader.Gaps;
 import dev.coracle.internal.effects.leader.KeyAccounting;
+import dev.coracle.internal.effects.leader.KeyExpiry;
 import dev.coracle.internal.effects.leader.Limits;
+import dev.coracle.internal.effects.leader.LogVersion;
 import dev.coracle.internal.effects.leader.MessageIntake;
 import dev.coracle.internal.effects.leader.MessageSender;
 import dev.coracle.internal.effects.leader.OutboxDispatcher;
@@ -28,6 +33,7 @@ import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.version.VersionGate;
 import java.util.List;
 import java.util.function.Supplier;
@@ -51,6 +57,7 @@ public final class GroupEffects implements AutoCloseable {
     GroupEffects(
             Settings<?, ?, ?> settings,
             EffectRules<?, ?> rules,
+            Supplier<Version> logged,
             MemberResources resources,
             NodeSlot node,
             GroupContext context,
@@ -67,13 +74,17 @@ public final class GroupEffects implements AutoCloseable {
                 "coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
         Pacer pacer = new Pacer(limits, proposals, worker, resources.log);
 
-        BeginPolicy beginPolicy =
-                new BeginPolicy(rules, settings, identity, proposals, resources.timer, gate, context.versions());
+        Closure closure = new Closure(state, proposals, identity.clusterId());
+        LogVersion version =
+                new LogVersion(state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
+        BeginPolicy beginPolicy = new BeginPolicy(
+                rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
         addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
+        Gaps gaps = new Gaps(state, addresses, proposals);
         OutboxDispatcher dispatcher = new OutboxDispatcher(
                 state,
                 new Publishers(settings, resources.threads::publishers, identity.clusterId()),
-                new MessageSender(addresses, proposals, gate, limits),
+                new MessageSender(addresses, gaps, proposals, gate, limits),
                 proposals,
                 worker,
                 resources.log);
@@ -81,10 +92,13 @@ public final class GroupEffects implements AutoCloseable {
                 beginPolicy,
                 addresses,
                 dispatcher,
-                new TimerFiring(state, limits, pacer, proposals, worker),
+                new TimerFiring(state, closure, limits, pacer, proposals, worker),
+                version,
+                new DigestLogger(state, settings.applicationVersion, proposals, worker),
+                new KeyExpiry(state, proposals, worker),
                 proposals,
                 worker);
-        report = new EffectReport(state, limits, dispatcher, proposals, identity.clusterId());
+        report = new EffectReport(state, limits, dispatcher, proposals, gaps, settings.group, identity.clusterId());
         clocks = new ClockCheck(
                 proposals,
                 view::members,
@@ -96,15 +110,18 @@ public final class GroupEffects implements AutoCloseable {
         admission = new Admission(
                 state,
                 beginPolicy,
+                closure,
                 limits,
                 pacer,
                 report,
                 settings,
                 context.dialect().format(),
                 proposals);
-        intake = new MessageIntake<>(settings, state, beginPolicy, limits, pacer, report, proposals);
-        control = new Control(state, report, proposals, work, identity.clusterId());
+        intake =
+                new MessageIntake<>(settings, state, beginPolicy, addresses, closure, limits, pacer, report, proposals);
+        control = new Control(state, report, beginPolicy, gaps, closure, proposals, work, identity.clusterId());
         KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
+        state.onUnrecorded(work::wake);
         state.onChange(growthBytes -> {
             pacer.onGrowth(growthBytes);
             limits.account();
@@ -112,9 +129,7 @@ public final class GroupEffects implements AutoCloseable {
             if (state.isUsed()) {
                 clock.use();
             }
-            if (state.sizes().backlog() + state.sizes().timers() > 0) {
-                work.wake();
-            }
+            work.onChange(state.sizes());
         });
     }
 

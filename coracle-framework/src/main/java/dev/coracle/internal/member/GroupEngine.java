@@ -130,7 +130,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 new DiskMachine.Surroundings(lifecycle::fail, resources.backupWorker, timing.electionNanos(), others);
         stores = context.storage().open(machine, surroundings);
         transfers = new TransferTracker(stores.streams());
-        rules = new EffectRules<>(settings);
+        rules = new EffectRules<>(settings, context.storage().agreements());
         replica = newReplica(context.dialect().format());
         view = new MemberView(node, replica, contacts);
         joiners = new PendingJoiners(contacts);
@@ -149,7 +149,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout);
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
-        effects = new GroupEffects(settings, rules, resources, node, context, view, gate, this::taskContext);
+        effects = new GroupEffects(
+                settings, rules, replica::required, resources, node, context, view, gate, this::taskContext);
         commands = newCommands();
         queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
         reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
@@ -270,6 +271,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         () -> context.protocol().warnings(),
                         context::certificateWarnings,
                         effects::warnings,
+                        rules.detector()::warnings,
                         machineStatus::warnings),
                 () -> Stream.concat(machineStatus.usage().stream(), effects.usage().stream())
                         .toList(),

@@ -18,6 +18,7 @@ import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.effects.leader.DeliverTask;
+import dev.coracle.internal.effects.leader.InquiryTask;
 import dev.coracle.internal.effects.leader.MessageBatch;
 import dev.coracle.internal.effects.leader.MessageIntake;
 import dev.coracle.internal.effects.state.EffectEntry;
@@ -204,6 +205,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CLOSE_SESSION -> CloseSessionTask.read(in);
             case DELIVER -> new DeliverTask(MessageBatch.read(in), messages);
             case EFFECTS -> ControlTask.read(in, effects);
+            case INQUIRE_EFFECTS -> InquiryTask.read(in, effects.state());
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
     }

@@ -5,10 +5,12 @@ import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.directory.SkipFiles;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.settings.Settings;
@@ -119,5 +121,13 @@ record DirectoryStorage(
     @Override
     public long usableBytes() {
         return directory.usableBytes();
+    }
+
+    @Override
+    public AgreementStore agreements() {
+        ClusterFile self = directory.member();
+        return settings.inMemory
+                ? AgreementStore.NONE
+                : new AgreementFile(world.disk(), directory.path(), self.clusterId() ^ self.incarnation());
     }
 }

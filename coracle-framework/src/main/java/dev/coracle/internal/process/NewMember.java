@@ -192,7 +192,8 @@ final class NewMember {
                 Ids.byId(),
                 ClusterFile.Past.NONE,
                 settings.isHost() ? Version.ofHosts(false) : Version.NONE,
-                settings.kind);
+                settings.kind,
+                dialect == Dialect.NATIVE ? first.size() : 0);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {

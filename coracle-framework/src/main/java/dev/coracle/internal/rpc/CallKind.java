@@ -145,7 +145,7 @@ public enum CallKind {
     /** Creates a group, and replies when it takes commands. The reply is empty. */
     CREATE_GROUP(94, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Deletes a group or a set of shards, and returns whether there was one. */
+    /** Deletes a group or a set of shards, and returns a {@code DeletionReport}. */
     DELETE_GROUP(95, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Has the receiver's stopped replica of a group replaced by a fresh copy. The reply is empty. */
@@ -162,6 +162,12 @@ public enum CallKind {
 
     /** Succeeds when a group's leader has proven that it leads. */
     AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
+
+    /** A question about a group's effects; see {@code InquiryTask}. */
+    INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
+
+    /** Finds or accepts the gaps in the messages between all groups, and returns a {@code GapReport}. */
+    GAPS(111, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Stands for every number that this version does not know. Never sent. */
     UNKNOWN(0, Role.MEMBER, Purpose.OPERATION);

@@ -35,8 +35,11 @@ public interface EffectHandler<C, R extends @Nullable Object> {
     /** Sets the term of the entry that follows. */
     void onEntry(long term);
 
-    /** Throws a {@link MismatchException} if the machine must not get a command here. */
-    void beforeCommand();
+    /** Called when an entry has been applied. */
+    void afterEntry(long index);
+
+    /** Throws a {@link MismatchException} if the machine must not get a command here, and refuses the command of a closed group. */
+    void beforeCommand(EntryInfo entry);
 
     /** Gives a command to the machine, and keeps its effects if it returns. */
     R run(StateMachine<C, R> machine, C command, EntryInfo entry);

@@ -20,7 +20,7 @@ public sealed interface Envelope {
     /** The kind byte of an application command in a client session. */
     int IN_SESSION = 3;
 
-    /** The kind byte of an entry that concerns effects or keys. It makes its group require {@link Version#EFFECTS}. */
+    /** The kind byte of an entry that concerns effects or keys. It makes its group require {@link OfEffects#needed}. */
     int EFFECTS = 4;
 
     /** The header size of an application command. */
@@ -130,7 +130,14 @@ public sealed interface Envelope {
     }
 
     /** An entry of the kind {@link #EFFECTS}, which the {@link EffectHandler} reads. */
-    record OfEffects() implements Envelope {}
+    record OfEffects(Version needed) implements Envelope {
+        /** The types from this one on need {@link Version#RECORDED_EFFECTS}. */
+        private static final int FIRST_RECORDED_TYPE = 11;
+
+        static OfEffects ofType(int type) {
+            return new OfEffects(type < FIRST_RECORDED_TYPE ? Version.EFFECTS : Version.RECORDED_EFFECTS);
+        }
+    }
 
     /** Opens a client session, identified by the entry's index and a nonce. */
     record OpenSession(long nonce) implements Envelope {
@@ -158,7 +165,7 @@ public sealed interface Envelope {
                 Envelope entry = data == null ? null : decode(data);
                 return entry instanceof RequireVersion require
                         ? require.version
-                        : entry instanceof OfEffects ? Version.EFFECTS : Version.NONE;
+                        : entry instanceof OfEffects effects ? effects.needed : Version.NONE;
             } catch (MalformedException e) {
                 // An empty entry, or one of a later level, at which a member of this level stops.
                 return Version.NONE;
@@ -185,7 +192,7 @@ public sealed interface Envelope {
             return InSession.read(in);
         }
         if (kind == EFFECTS) {
-            return new OfEffects();
+            return OfEffects.ofType(in.int8("type"));
         }
         ByteReader.require(kind == FRAMEWORK, "kind", unknown(kind));
         int version = in.int8("version");

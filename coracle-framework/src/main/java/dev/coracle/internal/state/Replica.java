@@ -220,7 +220,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             skips.inherit(index);
         }
         effects.onEntry(term);
-        Object result = applyEntry(entry.withRequiredLevel(required().level()), data);
+        Object result = applyEntry(
+                entry.withRequiredLevel(required().level())
+                        .withRequiredApplicationVersion(required().application()),
+                data);
+        effects.afterEntry(index);
         // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
         if (index == lastSkippedIndex) {
             hash.addSkipped(index, term, data);
@@ -256,9 +260,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             return apply(entry, command);
         }
         MemberTable table = membership.table();
-        if (envelope instanceof Envelope.OfEffects) {
-            if (!table.required().covers(Version.EFFECTS)) {
-                changed(index, table.withRequired(Version.EFFECTS), membership.configuration());
+        if (envelope instanceof Envelope.OfEffects ofEffects) {
+            if (!table.required().covers(ofEffects.needed())) {
+                changed(index, table.withRequired(ofEffects.needed()), membership.configuration());
             }
             return effects.apply(entry, data, forEffects);
         }
@@ -330,7 +334,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     private R apply(EntryInfo entry, byte[] payload) {
         replayedKind.onCommand(entry.index(), payload);
-        effects.beforeCommand();
+        effects.beforeCommand(entry);
         refuseIfSkipped(entry);
         C command = null;
         tracker.begin(entry.index());

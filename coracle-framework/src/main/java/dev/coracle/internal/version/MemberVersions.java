@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.NodeSlot;
@@ -15,6 +16,7 @@ import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -217,5 +220,36 @@ public final class MemberVersions implements GroupVersions {
                 reply.failed(VersionGate.refusal(needed, obstacles));
             }
         });
+    }
+
+    @Override
+    public void askFounders(Consumer<Founders> next) {
+        ClusterFile self = directory.member();
+        if (self.dialect() != Dialect.NATIVE || (self.isFirstMember() && self.newFounders() == 0)) {
+            next.accept(Founders.RELEASED);
+            return;
+        }
+        long deadlineNanos = timing.nanoTime() + Math.min(timing.electionNanos(), timing.requestNanos() / 4);
+        calls.collect(others(), this::ask, deadlineNanos, answers -> {
+            answers.put(node.id(), new VersionCall.Answer(own, "", self.newFounders()));
+            next.accept(foundersBy(answers.values()));
+        });
+    }
+
+    private Founders foundersBy(Collection<VersionCall.Answer> answers) {
+        if (answers.stream().anyMatch(answer -> answer.isOlderThan(Version.RECORDED_EFFECTS))) {
+            return Founders.RELEASED;
+        }
+        if (answers.stream().anyMatch(answer -> answer.version().isNone())) {
+            return Founders.UNKNOWN;
+        }
+        int[] counts = answers.stream()
+                .mapToInt(VersionCall.Answer::newFounders)
+                .filter(count -> count > 0)
+                .toArray();
+        if (counts.length > 0 && counts.length == counts[0]) {
+            return Founders.NEW;
+        }
+        return node.hasReplayed() ? Founders.RELEASED : Founders.UNKNOWN;
     }
 }

@@ -9,6 +9,7 @@ import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
 
 /**
  * Succeeds once the cluster requires a version.
@@ -19,6 +20,24 @@ public record RequireVersionTask(Version version, Leader leader) implements Void
     /** The leader's side of the task. */
     public interface Leader {
         void require(Version needed, TaskContext local, long deadlineNanos, Reply<Done> reply);
+    }
+
+    static final Leader OF_CLIENT = (needed, local, deadlineNanos, reply) -> {
+        throw Check.unreachable("a client does not lead");
+    };
+
+    /** An operator's request. 0 leaves the level or the application's version as it is. */
+    public static RequireVersionTask ofOperator(int level, int application) {
+        if (level != 0 && (level < Version.FLAGGED_LEVEL || level > Version.LEVEL)) {
+            throw new IllegalArgumentException("level: " + level + " must be from " + Version.FLAGGED_LEVEL + " to "
+                    + Version.LEVEL + ", or 0 to leave it as it is");
+        }
+        if (application < 0 || (level == 0 && application == 0)) {
+            throw new IllegalArgumentException("applicationVersion: " + application
+                    + " must be at least 1, or 0 if only a level is to be required");
+        }
+        return new RequireVersionTask(
+                new Version(Math.max(level, Version.STATED_LEVEL), false, application), OF_CLIENT);
     }
 
     @Override

@@ -34,24 +34,30 @@ public final class VersionCall {
      *
      * @param version the node's version, or {@link Version#NONE} if the node did not answer
      * @param problem why the node did not answer or could not raise its {@link VersionFloor}; empty on success
+     * @param newFounders see {@code ClusterFile.newFounders}
      */
-    public record Answer(Version version, String problem) {
+    public record Answer(Version version, String problem, int newFounders) {
         private static final Answer LATE = silent("timed out");
+
+        public Answer(Version version, String problem) {
+            this(version, problem, 0);
+        }
 
         static Answer silent(String reason) {
             return new Answer(Version.NONE, "does not answer (" + reason + ")");
         }
 
         public byte[] encode() {
-            return version.writeLevel(version.writeStated(new ByteWriter()).text(problem))
-                    .toByteArray();
+            ByteWriter out =
+                    version.writeLevel(version.writeStated(new ByteWriter()).text(problem));
+            return (newFounders == 0 ? out : out.int32(newFounders)).toByteArray();
         }
 
         public static Answer decode(byte[] bytes) throws MalformedException {
             ByteReader in = new ByteReader(bytes);
             Version stated = Version.read(in);
             String problem = in.text("problem");
-            return new Answer(stated.readLevel(in), problem);
+            return new Answer(stated.readLevel(in), problem, in.hasMore() ? in.int32("newFounders") : 0);
         }
 
         boolean isOlderThan(Version needed) {

@@ -92,7 +92,8 @@ public final class VersionFloor implements NewcomerCheck {
     /** Raises the floor durably, if this member's version covers it. */
     CompletableFuture<VersionCall.Answer> raise(Version floor) {
         if (floor.isNone() || !own.covers(floor)) {
-            return CompletableFuture.completedFuture(new VersionCall.Answer(own, ""));
+            return CompletableFuture.completedFuture(
+                    new VersionCall.Answer(own, "", directory.member().newFounders()));
         }
         CompletableFuture<VersionCall.Answer> answer = new CompletableFuture<>();
         CompletableFuture<VersionCall.Answer> waiting = writes.putIfAbsent(floor, answer);

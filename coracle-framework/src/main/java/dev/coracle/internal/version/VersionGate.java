@@ -13,7 +13,6 @@ import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.raft.Check;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,15 +44,17 @@ public final class VersionGate {
     }
 
     public static VersionGate ofClient(Route route, LongSupplier clusterId) {
-        RequireVersionTask.Leader never = (needed, local, deadlineNanos, reply) -> {
-            throw Check.unreachable("a client does not lead");
-        };
-        return new VersionGate(route, never, clusterId, null);
+        return new VersionGate(route, RequireVersionTask.OF_CLIENT, clusterId, null);
     }
 
     /** Decodes the request of another process's gate. */
     public RequireVersionTask readTask(ByteReader in) throws MalformedException {
         return RequireVersionTask.read(in, leader);
+    }
+
+    /** What the cluster is known to require. A leader may have confirmed more than a member has applied. */
+    public Version required() {
+        return members == null ? confirmed.version : members.required().max(confirmed.version);
     }
 
     /** Runs {@code send}, or fails {@code reply} with a certain outcome. Does not block. */
@@ -69,13 +70,16 @@ public final class VersionGate {
         } else {
             Reply<Done> required = Replies.of(
                     done -> {
-                        confirmed =
-                                new Confirmed(cluster, known.clusterId == cluster ? known.version.max(needed) : needed);
+                        confirm(cluster, needed);
                         send.run();
                     },
                     failure -> reply.failed(forCommand(needed, failure)));
             new Attempt<>(route, new RequireVersionTask(needed, leader), deadlineNanos, required).begin();
         }
+    }
+
+    private synchronized void confirm(long cluster, Version version) {
+        confirmed = new Confirmed(cluster, confirmed.clusterId == cluster ? confirmed.version.max(version) : version);
     }
 
     /** The command was not sent, whatever became of the requirement. */

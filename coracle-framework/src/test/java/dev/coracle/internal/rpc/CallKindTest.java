@@ -61,6 +61,8 @@ class CallKindTest {
             98 REPLICA_FACTS member essential
             99 RESTORE administrator essential
             100 AWAIT_LEADER member essential
+            110 INQUIRE_EFFECTS administrator essential
+            111 GAPS administrator essential
             """;
 
     @Test

@@ -34,7 +34,7 @@ final class EffectBugs {
                     "an entry fires a timer that is not due",
                     "TIMERS_FIRE_ONCE",
                     "internal/effects/state/EffectRules.java",
-                    "state.timers.takeDue(millisOf(entry))",
+                    "named.dueMillis() <= nowMillis ? state.timers.take(named) : null",
                     "state.timers.takeDue(Long.MAX_VALUE)"),
             new Mutant(
                     "a cancelled timer stays",

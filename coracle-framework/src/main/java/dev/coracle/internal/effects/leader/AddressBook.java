@@ -14,6 +14,7 @@ import dev.coracle.internal.effects.state.Receipt;
 import dev.coracle.internal.request.Route;
 import dev.coracle.node.Reply;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class AddressBook {
     /** How many recipients one sweep corrects at once. */
     private static final int MAX_CORRECTIONS = 64;
+
+    /** The way to a recipient, and the cluster ids of both ends. */
+    record Target(Route route, long senderCluster, long recipientCluster) {}
 
     private final EffectState state;
     private final Recipients recipients;
@@ -47,21 +51,63 @@ public final class AddressBook {
         this.ownCluster = ownCluster;
     }
 
-    /** The way for a batch; null if it needs {@link #update} first. */
+    /** Null if the record of the recipient needs {@link #update} first, or if this group has been replaced or deleted. */
     @Nullable
-    Route routeFor(EffectState.Batch batch) {
-        String name = batch.address().name();
+    Target targetOf(Address address) {
+        String name = address.name();
         CatalogueState catalogue = recipients.catalogue();
         GroupRow first = catalogue.first(GroupNames.setOf(name));
         GroupRow row = catalogue.group(name);
-        Binding binding = state.bindingOf(GroupNames.setOf(name));
-        if (first == null || row == null || binding == null || batch.address().kind() != Address.Kind.GROUP) {
+        Binding binding = Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), Binding.NONE);
+        if (first == null
+                || row == null
+                || address.kind() != Address.Kind.GROUP
+                || !isCurrent(state.origin().group(), ownCluster, catalogue)) {
             return null;
         }
         boolean fits = binding.cluster() == recipients.clusterId()
                 ? binding.equals(bindingTo(first))
                 : !recipients.mayBeDeleted();
-        return fits ? recipients.routeTo(row) : null;
+        Route route = fits ? recipients.routeTo(row) : null;
+        return route == null ? null : new Target(route, ownCluster, row.clusterId());
+    }
+
+    /** Whether a name still stands for the group with a cluster id. */
+    boolean isCurrent(String group, long cluster) {
+        return isCurrent(group, cluster, recipients.catalogue());
+    }
+
+    private static boolean isCurrent(String group, long cluster, CatalogueState catalogue) {
+        GroupRow row = catalogue.group(group);
+        return row != null && row.clusterId() == cluster;
+    }
+
+    /** Whether messages are meant for this group, and their sender has been neither replaced nor deleted. */
+    boolean accepts(MessageBatch batch) {
+        return batch.senderCluster() == 0
+                || (batch.recipientCluster() == ownCluster && isCurrent(batch.senderName(), batch.senderCluster()));
+    }
+
+    /** Runs {@code next} when the record of another group is up to date. A return to that group then reaches no successor. Thread-safe. */
+    void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
+        String name = GroupNames.setOf(group);
+        CatalogueState catalogue = recipients.catalogue();
+        EffectEntry entry = recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
+        if (entry == null) {
+            next.run();
+        } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
+            reply.failed(Replies.refused(
+                    "\"" + state.origin().group() + "\" still has messages for an earlier group named \"" + name
+                            + "\"; have them returned with `cluster effects --accept-gaps`"));
+        } else {
+            proposals.propose(
+                    entry, deadlineNanos, Replies.onDone(reply, applied -> bind(group, deadlineNanos, reply, next)));
+        }
+    }
+
+    /** Whether this group was restored, and its recipient is gone. Thread-safe. */
+    boolean awaitsRestore(String group) {
+        return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
     }
 
     /** Logs what has become of a batch's recipient, or fails if nothing has. */
@@ -70,10 +116,7 @@ public final class AddressBook {
         CatalogueState known = recipients.catalogue();
         GroupRow first = known.first(name);
         if (batch.address().kind() == Address.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
-            reply.failed(
-                    Replies.refused(
-                            MessageSender.GAP
-                                    + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`"));
+            reply.failed(Replies.refused(Gaps.RECIPIENT_GONE));
             return;
         } else if (batch.address().kind() == Address.Kind.GROUP
                 || !recipients.mayBeDeleted()
@@ -109,6 +152,10 @@ public final class AddressBook {
     private @Nullable EffectEntry correction(String name, CatalogueState catalogue) {
         Binding binding = state.bindingOf(name);
         GroupRow first = catalogue.first(name);
+        if (binding != null && isOfEarlierHosts(binding, first, catalogue)) {
+            return new EffectEntry.Bind(
+                    name, 0, new Binding(~binding.cluster(), binding.group(), binding.senderCluster()));
+        }
         if (binding != null && hasLostRecipient(name, binding, catalogue)) {
             return new EffectEntry.Abandon(name, binding, EffectId.NONE);
         }
@@ -125,6 +172,16 @@ public final class AddressBook {
         return binding == null ? new EffectEntry.Resolve(name, shards) : null;
     }
 
+    /**
+     * Hosts that are founded again from the same list get the same cluster id, and number their groups anew. This host knows all groups from before
+     * this one's restore, so an inherited id that is too high stems from such hosts. It is marked as that of another cluster.
+     */
+    private boolean isOfEarlierHosts(Binding binding, @Nullable GroupRow first, CatalogueState catalogue) {
+        return binding.cluster() == recipients.clusterId()
+                && binding.senderCluster() != ownCluster
+                && (first == null ? binding.group() >= catalogue.nextGroup() : binding.group() > first.id());
+    }
+
     private Binding bindingTo(GroupRow first) {
         return new Binding(recipients.clusterId(), first.id(), ownCluster);
     }
@@ -137,7 +194,7 @@ public final class AddressBook {
     }
 
     private static boolean isRestored(@Nullable GroupRow row) {
-        return row != null && row.firstMembers().isEmpty();
+        return row != null && row.isRestored();
     }
 
     /** A restored sender goes on with a restored successor: both may be from one backup, and otherwise the recipient finds a gap. */

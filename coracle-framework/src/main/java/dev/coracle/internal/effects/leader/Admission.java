@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class Admission implements CommandGate {
     private final EffectState state;
     private final BeginPolicy beginPolicy;
+    private final Closure closure;
     private final Limits limits;
     private final Pacer pacer;
     private final EffectReport report;
@@ -32,6 +33,7 @@ public final class Admission implements CommandGate {
     public Admission(
             EffectState state,
             BeginPolicy beginPolicy,
+            Closure closure,
             Limits limits,
             Pacer pacer,
             EffectReport report,
@@ -40,6 +42,7 @@ public final class Admission implements CommandGate {
             Proposals proposals) {
         this.state = state;
         this.beginPolicy = beginPolicy;
+        this.closure = closure;
         this.limits = limits;
         this.pacer = pacer;
         this.report = report;
@@ -59,7 +62,8 @@ public final class Admission implements CommandGate {
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
         } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
-            propose.propose(data, calendar.timeMillis(), reply);
+            beginPolicy.beforePlainCommand(
+                    deadlineNanos, reply, () -> propose.propose(data, calendar.timeMillis(), reply));
         } else if (hasRoom(data, needed, reply)) {
             beginPolicy.beforeCommand(
                     needed.version(),
@@ -73,8 +77,12 @@ public final class Admission implements CommandGate {
         }
     }
 
-    /** Fails the reply if there is none. */
+    /** Fails the reply if there is none, or the group is closed. */
     private boolean hasRoom(byte[] data, Needs needed, Reply<?> reply) {
+        if (closure.refusesCommands()) {
+            reply.failed(Closure.REFUSAL);
+            return false;
+        }
         Limits.Part full = fullFor(data, needed);
         if (full != null) {
             reply.failed(report.overloaded(full));

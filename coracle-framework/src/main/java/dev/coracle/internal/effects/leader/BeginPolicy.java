@@ -23,6 +23,7 @@ public final class BeginPolicy {
     private final GroupVersions versions;
     private final VersionGate gate;
     private final Timing timing;
+    private final LogVersion logVersion;
     private final int since;
 
     /** For a group that only takes messages, and for a copy under a new name. */
@@ -41,7 +42,9 @@ public final class BeginPolicy {
             Proposals proposals,
             RequestTimer timer,
             VersionGate gate,
-            GroupVersions versions) {
+            GroupVersions versions,
+            LogVersion logVersion) {
+        this.logVersion = logVersion;
         this.state = rules.state();
         this.hasHistory = rules::hasHistory;
         this.versions = versions;
@@ -53,8 +56,10 @@ public final class BeginPolicy {
         BeginProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
+        BeginProposer.VersionCheck raising =
+                (deadline, reply, next) -> check.pass(deadline, reply, () -> logVersion.raiseIfNew(next));
         effects = settings.hasEffects()
-                ? new BeginProposer(state, proposals, timer, check, member, settings.group, true)
+                ? new BeginProposer(state, proposals, timer, raising, member, settings.group, true)
                 : null;
         identity = new BeginProposer(
                 state,
@@ -77,7 +82,23 @@ public final class BeginPolicy {
 
     /** Runs {@code next} as soon as a command that needs a version may be logged. */
     void beforeCommand(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
-        if (effects == null) {
+        beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
+    }
+
+    /** The same in a group that has neither effects nor keys. */
+    void beforePlainCommand(long deadlineNanos, Reply<?> reply, Runnable next) {
+        logVersion.await(deadlineNanos, reply, next);
+    }
+
+    /** Runs {@code next} when an operator's entry may be logged. A copy gets its identity first, so that no hold follows its release. */
+    void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
+        identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
+    }
+
+    private void beforeEffects(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (effects == null && state.origin().hasBegun()) {
+            identity.await(deadlineNanos, reply, next);
+        } else if (effects == null) {
             next.run();
         } else if (state.origin().active()
                 || needed.application() >= since

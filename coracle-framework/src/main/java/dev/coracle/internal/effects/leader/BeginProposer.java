@@ -1,22 +1,16 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.Origin;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Logs the entry with which a group's effects begin, and holds requests back until it is applied. Thread-safe. */
+/** Logs the entries with which a group's effects begin, also after a restore, and holds requests back until they are applied. Thread-safe. */
 final class BeginProposer {
     /** Makes sure that all members can apply the entry. */
     interface VersionCheck {
@@ -25,17 +19,12 @@ final class BeginProposer {
 
     private final EffectState state;
     private final Proposals proposals;
-    private final RequestTimer timer;
+    private final Prerequisite begun;
     private final VersionCheck versions;
     private final Supplier<EffectEntry.Begin> entries;
     private final String group;
+    private final long clusterId;
     private final boolean active;
-
-    /** The requests that share the round in progress, oldest first. Guarded by itself. */
-    private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
-
-    /** True while {@link #waiting} has requests, or they are being released. */
-    private volatile boolean running;
 
     /** @param active whether the commands are to have effects, or the group only needs an identity */
     BeginProposer(
@@ -48,9 +37,10 @@ final class BeginProposer {
             boolean active) {
         this.state = state;
         this.proposals = proposals;
-        this.timer = timer;
+        begun = new Prerequisite(proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
         this.versions = versions;
         this.group = group;
+        clusterId = identity.clusterId();
         this.active = active;
         // A cluster's id may follow from its settings, and be the same again after it was wiped. An incarnation is
         // random.
@@ -63,73 +53,30 @@ final class BeginProposer {
 
     boolean isApplied() {
         Origin origin = state.origin();
-        return origin.hasBegunAs(group) && (origin.active() || !active);
+        return origin.hasBegunAs(group) && (origin.active() || !active) && !inheritsClosure();
     }
 
-    /** Whether a request may go on without overtaking one that has waited. */
-    boolean isDone() {
-        return !running && isApplied();
+    /** Whether the group was restored from a moment at which it was being deleted. */
+    private boolean inheritsClosure() {
+        long closed = state.closure().cluster();
+        return closed != 0 && closed != clusterId;
     }
 
     /** Runs {@code next} once the entry is applied, or fails {@code reply} with a certain outcome. */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
-        if (isDone()) {
-            next.run();
-            return;
-        }
-        CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
-        var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, next));
-        Failure late = Replies.failure(Failure.Kind.NO_LEADER, "the leader has not begun the group's effects in time");
-        long leftNanos = Math.max(0, deadlineNanos - proposals.timing().nanoTime());
-        timer.schedule(
-                () -> outcome.complete(Optional.of(late)),
-                Math.min(leftNanos, 2 * proposals.timing().requestNanos()));
-        boolean first;
-        synchronized (waiting) {
-            waiting.add(outcome);
-            first = !running;
-            running = true;
-        }
-        if (first) {
-            runRound();
-        }
+        begun.await(deadlineNanos, reply, next);
     }
 
-    /** Catches up first, so that a member whose machine does not fit the log stops before it can propose anything. */
-    private void runRound() {
-        long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        Reply<@Nullable Object> end = Replies.<@Nullable Object>of(
-                applied -> release(Optional.empty()), failure -> release(Optional.of(certain(failure))));
-        proposals.catchUp(deadlineNanos, Replies.onDone(end, index -> {
-            if (isApplied()) {
-                release(Optional.empty());
-            } else {
-                versions.pass(deadlineNanos, end, () -> proposals.propose(entries.get(), deadlineNanos, end));
-            }
-        }));
+    private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
+        versions.pass(deadlineNanos, reply, () -> proposals.propose(nextEntry(), deadlineNanos, reply));
     }
 
-    /** The waiting requests were not proposed, whatever became of the entry. */
-    private static Failure certain(Failure failure) {
-        return failure.certainty() == Failure.Certainty.UNKNOWN
-                ? new Failure(
-                        Failure.Kind.NO_LEADER,
-                        failure.leader(),
-                        "the group's effects have not begun: " + failure.text())
-                : failure;
-    }
-
-    private void release(Optional<Failure> outcome) {
-        while (true) {
-            CompletableFuture<Optional<Failure>> request;
-            synchronized (waiting) {
-                request = waiting.poll();
-                running = request != null;
-            }
-            if (request == null) {
-                return;
-            }
-            request.complete(outcome);
+    /** A copy is held before it gets its identity, after which nothing else tells it from any other restored group. */
+    private EffectEntry nextEntry() {
+        Origin origin = state.origin();
+        if (!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)) {
+            return new EffectEntry.Release(Origin.HELD_COPY);
         }
+        return inheritsClosure() ? EffectEntry.CloseGroup.OPEN : entries.get();
     }
 }

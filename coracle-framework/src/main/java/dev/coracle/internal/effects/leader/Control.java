@@ -7,34 +7,61 @@ import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.node.Reply;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Performs operators' requests on a leader that has caught up. Thread-safe. */
-public record Control(EffectState state, EffectReport report, Proposals proposals, EffectLoop work, long clusterId) {
+public record Control(
+        EffectState state,
+        EffectReport report,
+        BeginPolicy beginPolicy,
+        Gaps gaps,
+        Closure closure,
+        Proposals proposals,
+        EffectLoop work,
+        long clusterId) {
+    private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
+
     void perform(ControlTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
         // The clock may have been set forward.
         work.wake();
-        if (task.action() == ControlTask.Action.ACCEPT_GAP && !report.hasGap(task.name())) {
-            reply.failed(
-                    Replies.refused(
-                            "group: the leader has found no gap in its messages to that group; the status of the effects names those with a gap"));
-            return;
-        }
-        EffectEntry entry = state.origin().hasBegun() ? entryFor(task) : null;
-        if (entry == null) {
-            reply.done(report.status());
+        if (task.action() != ControlTask.Action.STATUS && state.origin().hasBegun()) {
+            beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));
         } else {
-            proposals.propose(entry, deadlineNanos, Replies.onDone(reply, applied -> reply.done(report.status())));
+            act(task, deadlineNanos, reply);
         }
     }
 
-    private @Nullable EffectEntry entryFor(ControlTask task) {
-        return switch (task.action()) {
-            case STATUS -> null;
-            case RELEASE -> new EffectEntry.Release(clusterId);
-            case DROP -> new EffectEntry.Acknowledge(0, Map.of(Address.ofTopic(task.name()), task.id()));
-            case ACCEPT_GAP -> new EffectEntry.AcceptGap(task.name());
-            case MARK -> new EffectEntry.Acknowledge(task.id().index(), Map.of());
-        };
+    private void act(ControlTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
+        Runnable answer = () -> reply.done(report.status());
+        Reply<@Nullable Object> applied = Replies.onDone(reply, result -> answer.run());
+        switch (task.action()) {
+            case STATUS -> answer.run();
+            case RELEASE -> log(new EffectEntry.Release(clusterId), deadlineNanos, applied);
+            case DROP ->
+                log(
+                        new EffectEntry.Acknowledge(0, Map.of(Address.ofTopic(task.name()), task.id())),
+                        deadlineNanos,
+                        applied);
+            case MARK -> log(new EffectEntry.Acknowledge(task.id().index(), Map.of()), deadlineNanos, applied);
+            case COMPARE -> gaps.compare(task.name(), deadlineNanos, reply, answer);
+            case ACCEPT_GAP -> gaps.accept(task.name(), deadlineNanos, applied);
+            case REFUSE_COMMANDS, CLOSE ->
+                closure.close(
+                        task.action() == ControlTask.Action.CLOSE,
+                        Math.min(task.id().index(), MAX_CLOSURE_MILLIS),
+                        deadlineNanos,
+                        reply,
+                        answer);
+            case OPEN -> log(closure.open(), deadlineNanos, applied);
+        }
+    }
+
+    private void log(@Nullable EffectEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+        if (entry != null && state.origin().hasBegun()) {
+            proposals.propose(entry, deadlineNanos, reply);
+        } else {
+            reply.done(null);
+        }
     }
 }

@@ -3,12 +3,15 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.PendingTimer;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.node.Reply;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -23,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public record ControlClient(Sender sender, @Nullable Control control) implements EffectsControl {
     /** The way to the leader. */
     public interface Sender {
-        /** Completes with what {@code result} makes of the status. */
-        <T extends @Nullable Object> CompletableFuture<T> send(ControlTask task, Function<EffectsStatus, T> result);
+        /** Completes with what {@code result} makes of the answer. */
+        <A, T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<A> task, Function<A, T> result);
     }
 
     /** For a member or a client that has a route to the group. */
@@ -32,14 +35,13 @@ public record ControlClient(Sender sender, @Nullable Control control) implements
         return new ControlClient(
                 new Sender() {
                     @Override
-                    public <T extends @Nullable Object> CompletableFuture<T> send(
-                            ControlTask task, Function<EffectsStatus, T> result) {
+                    public <A, T extends @Nullable Object> CompletableFuture<T> send(
+                            LeaderTask<A> task, Function<A, T> result) {
                         Promise<T> promise = requests.newPromise();
                         PendingRequests.Request<T> pending =
                                 requests.newRequest(promise, PendingRequests.REQUEST_OVERHEAD_BYTES);
                         if (pending.tryAdmit()) {
-                            Reply<EffectsStatus> reply =
-                                    Replies.onDone(pending, status -> pending.done(result.apply(status)));
+                            Reply<A> reply = Replies.onDone(pending, answer -> pending.done(result.apply(answer)));
                             new Attempt<>(requests.route(), task, requests.deadline(requests.timeout()), reply).begin();
                         }
                         return promise;
@@ -51,6 +53,24 @@ public record ControlClient(Sender sender, @Nullable Control control) implements
     @Override
     public CompletableFuture<EffectsStatus> status() {
         return sender.send(new ControlTask(ControlTask.Action.STATUS, "", EffectId.NONE, control), status -> status);
+    }
+
+    @Override
+    public CompletableFuture<List<PendingTimer>> timers(int limit) {
+        if (limit < 1 || limit > InquiryTask.MAX_TIMERS) {
+            throw new IllegalArgumentException("limit: " + limit + " must be from 1 to " + InquiryTask.MAX_TIMERS);
+        }
+        return ask(InquiryTask.TIMERS, "", new EffectId(0, limit, 0));
+    }
+
+    @Override
+    public CompletableFuture<Long> countEvents(String topic, EffectId upTo) {
+        return ask(InquiryTask.EVENT_COUNT, GroupNames.require("topic", topic), Objects.requireNonNull(upTo, "upTo"));
+    }
+
+    private <T> CompletableFuture<T> ask(InquiryTask.Question<T> question, String name, EffectId id) {
+        return sender.send(
+                new InquiryTask<>(question, name, id, control == null ? null : control.state()), answer -> answer);
     }
 
     @Override
@@ -69,6 +89,6 @@ public record ControlClient(Sender sender, @Nullable Control control) implements
     }
 
     private CompletableFuture<@Nullable Void> send(ControlTask.Action action, String name, EffectId id) {
-        return sender.<@Nullable Void>send(new ControlTask(action, name, id, control), status -> null);
+        return sender.<EffectsStatus, @Nullable Void>send(new ControlTask(action, name, id, control), status -> null);
     }
 }

@@ -1,6 +1,5 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.Usage;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.bytes.ByteReader;
@@ -11,9 +10,6 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * An operator's request about a group's effects. Each gives the status afterwards.
  *
  * @param name the topic or the group that it concerns; otherwise empty
- * @param id the last event to drop; for a mark, its number is the index
+ * @param id the last event to drop; or, as the index, the number of a mark or the milliseconds of a closure
  * @param control does the work on the leader; null in a client
  */
 public record ControlTask(
@@ -33,7 +29,18 @@ public record ControlTask(
         RELEASE,
         DROP,
         ACCEPT_GAP,
-        MARK
+        MARK,
+        /** Looks for a gap in the messages to a group. This action and the next ones are unknown to level 7. */
+        COMPARE,
+        /** The first step of a {@link Closure}. */
+        REFUSE_COMMANDS,
+        CLOSE,
+        OPEN
+    }
+
+    /** A request from outside the group. */
+    public static ControlTask of(Action action, String name, long number) {
+        return new ControlTask(action, name, new EffectId(0, number, 0), null);
     }
 
     @Override
@@ -75,49 +82,11 @@ public record ControlTask(
 
     @Override
     public void writeResult(EffectsStatus status, ByteWriter out) {
-        out.bool(status.active())
-                .bool(status.publishersHeld())
-                .int32(status.backlogs().size());
-        for (EffectsStatus.Backlog backlog : status.backlogs()) {
-            out.bool(backlog.kind() == EffectsStatus.Kind.EVENTS)
-                    .text(backlog.name())
-                    .int64(backlog.count())
-                    .int64(backlog.age().toMillis());
-            Item.writeId(backlog.newest(), Item.writeId(backlog.oldest(), out)).text(backlog.problem());
-        }
-        out.int64(status.timers())
-                .int64(status.overdue().toMillis())
-                .int64(status.keys())
-                .int64(status.returned())
-                .int32(status.usage().size());
-        status.usage()
-                .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
+        ReportCodec.write(status, out);
     }
 
-    /** Ignores trailing bytes, which later versions may add. */
     @Override
     public EffectsStatus readResult(ByteReader in) throws MalformedException {
-        boolean active = in.bool("active");
-        boolean held = in.bool("held");
-        List<EffectsStatus.Backlog> backlogs = new ArrayList<>();
-        for (int left = in.count("backlogs", 1); left > 0; left--) {
-            backlogs.add(new EffectsStatus.Backlog(
-                    in.bool("events") ? EffectsStatus.Kind.EVENTS : EffectsStatus.Kind.MESSAGES,
-                    in.text("name"),
-                    in.int64("count"),
-                    Duration.ofMillis(in.int64("age")),
-                    Item.readId(in),
-                    Item.readId(in),
-                    in.text("problem")));
-        }
-        long timers = in.int64("timers");
-        Duration overdue = Duration.ofMillis(in.int64("overdue"));
-        long keys = in.int64("keys");
-        long returned = in.int64("returned");
-        List<Usage> usage = new ArrayList<>();
-        for (int left = in.count("usage", 1); left > 0; left--) {
-            usage.add(new Usage(in.text("name"), in.int64("usedBytes"), in.int64("limitBytes")));
-        }
-        return new EffectsStatus(active, held, backlogs, timers, overdue, keys, returned, usage);
+        return ReportCodec.readStatus(in);
     }
 }

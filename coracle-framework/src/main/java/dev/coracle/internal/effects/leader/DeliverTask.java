@@ -3,7 +3,6 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.Item;
 import dev.coracle.internal.effects.state.Receipt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskContext;
@@ -50,11 +49,11 @@ public record DeliverTask(MessageBatch delivery, @Nullable MessageIntake<?> inta
 
     @Override
     public void writeResult(Receipt receipt, ByteWriter out) {
-        Item.writeId(receipt.last(), out).int64(receipt.mark());
+        receipt.write(out);
     }
 
     @Override
     public Receipt readResult(ByteReader in) throws MalformedException {
-        return new Receipt(Item.readId(in), in.int64("mark"));
+        return Receipt.read(in);
     }
 }

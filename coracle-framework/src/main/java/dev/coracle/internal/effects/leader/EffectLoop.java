@@ -1,5 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
+import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Works on a group's effects while this member leads, whenever something has changed. Thread-safe. */
@@ -8,6 +9,9 @@ public final class EffectLoop {
     private final AddressBook addresses;
     private final OutboxDispatcher dispatcher;
     private final TimerFiring timers;
+    private final LogVersion version;
+    private final DigestLogger digests;
+    private final KeyExpiry keys;
     private final Proposals proposals;
     private final EffectThread worker;
     private final AtomicBoolean turnIsDue = new AtomicBoolean();
@@ -28,12 +32,18 @@ public final class EffectLoop {
             AddressBook addresses,
             OutboxDispatcher dispatcher,
             TimerFiring timers,
+            LogVersion version,
+            DigestLogger digests,
+            KeyExpiry keys,
             Proposals proposals,
             EffectThread worker) {
         this.beginPolicy = beginPolicy;
         this.addresses = addresses;
         this.dispatcher = dispatcher;
         this.timers = timers;
+        this.version = version;
+        this.digests = digests;
+        this.keys = keys;
         this.proposals = proposals;
         this.worker = worker;
     }
@@ -42,6 +52,13 @@ public final class EffectLoop {
         proposals.clock().onLeader(leader, term);
         leadingTerm = leader == proposals.node().id() ? term : 0;
         wake();
+    }
+
+    /** Called after each change of the effects. Most changes of keys need no turn. */
+    public void onChange(EffectState.Sizes sizes) {
+        if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {
+            wake();
+        }
     }
 
     public void wake() {
@@ -66,7 +83,13 @@ public final class EffectLoop {
                     done -> endActivation(proposals.timing().tickNanos()),
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
-        if (beginPolicy.hasIdentity() && proposals.clock().isChecked()) {
+        version.advance(again);
+        digests.advance(again);
+        if (!proposals.clock().isChecked()) {
+            return;
+        }
+        keys.advance(again);
+        if (beginPolicy.hasIdentity()) {
             addresses.sweep(again);
             dispatcher.advance(again);
             timers.advance(again);

@@ -1,6 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.state.Address;
 import dev.coracle.internal.effects.state.EffectState;
@@ -25,10 +26,20 @@ public final class EffectReport {
     private final Limits limits;
     private final OutboxDispatcher dispatcher;
     private final Proposals proposals;
+    private final Gaps gaps;
+    private final String group;
     private final long clusterId;
 
     public EffectReport(
-            EffectState state, Limits limits, OutboxDispatcher dispatcher, Proposals proposals, long clusterId) {
+            EffectState state,
+            Limits limits,
+            OutboxDispatcher dispatcher,
+            Proposals proposals,
+            Gaps gaps,
+            String group,
+            long clusterId) {
+        this.gaps = gaps;
+        this.group = group;
         this.state = state;
         this.limits = limits;
         this.dispatcher = dispatcher;
@@ -56,10 +67,22 @@ public final class EffectReport {
                 origin.active() && origin.publishingCluster() != clusterId,
                 backlogs,
                 counts.timers(),
-                since(counts.firstTimerMillis()),
+                isCopyHeld() ? Duration.ZERO : since(counts.firstTimerMillis()),
                 counts.keys(),
                 counts.returned(),
-                limits.usage());
+                limits.usage(),
+                isCopyHeld(),
+                state.isRecording(),
+                counts.refusedTimers(),
+                gaps());
+    }
+
+    private boolean isCopyHeld() {
+        return state.origin().isUnreleasedCopy(group, clusterId);
+    }
+
+    private List<Gap> gaps() {
+        return leads() && state.origin().hasBegunAs(group) ? gaps.list() : List.of();
     }
 
     private Duration since(long timeMillis) {
@@ -72,13 +95,15 @@ public final class EffectReport {
     }
 
     private String problemOf(Address address) {
+        if (leads() && isCopyHeld()) {
+            return MessageSender.HELD;
+        }
         String problem = leads() ? dispatcher.problemOf(address) : "";
         // The dispatcher learns of the release only at its next try.
-        return problem.equals(Publishers.HELD) && state.origin().publishingCluster() == clusterId ? "" : problem;
-    }
-
-    boolean hasGap(String group) {
-        return problemOf(Address.ofGroup(group)).startsWith(MessageSender.GAP);
+        return (problem.equals(Publishers.HELD) || problem.equals(MessageSender.HELD))
+                        && state.origin().publishingCluster() == clusterId
+                ? ""
+                : problem;
     }
 
     /** Only the leader warns, since all members have the same effects. */
@@ -95,11 +120,21 @@ public final class EffectReport {
         if (late.size() > MAX_LISTED) {
             warnings.add("the effects for " + (late.size() - MAX_LISTED) + " more topics and groups wait too");
         }
+        List<Gap> open = gaps();
+        if (!open.isEmpty()) {
+            warnings.add("its messages to \"" + open.get(0).recipient() + "\""
+                    + (open.size() > 1 ? " and " + (open.size() - 1) + " more groups" : "")
+                    + " have a gap since a restore or a recovery; `cluster effects` lists all gaps");
+        }
         EffectState.Counts counts = state.counts();
         if (since(counts.firstTimerMillis()).compareTo(PATIENCE) > 0) {
             warnings.add("a timer has been due for "
                     + since(counts.firstTimerMillis()).toSeconds() + " s"
-                    + (limits.backlog.isFull() ? ", and waits until fewer events and messages are pending" : ""));
+                    + (isCopyHeld()
+                            ? ": " + MessageSender.HELD
+                            : limits.backlog.isFull()
+                                    ? ", and waits until fewer events and messages are pending"
+                                    : ""));
         }
         for (Limits.Part part : List.of(limits.backlog, limits.timers)) {
             if (part.fill() >= WARNING_FILL) {

@@ -17,9 +17,18 @@ import org.jspecify.annotations.Nullable;
  * @param predecessor the message before the first; null if the first may follow any
  * @param fill how full the sender is; see {@link MessageIntake}
  * @param messages at least one; only their ids and payloads travel
+ * @param senderCluster the cluster id of the sender, which a restore or a recovery changes; 0 from a host of level 7
+ * @param recipientCluster the same of the recipient, from the same state of the catalogue
  */
 public record MessageBatch(
-        long sender, String senderName, long mark, @Nullable EffectId predecessor, double fill, List<Item> messages) {
+        long sender,
+        String senderName,
+        long mark,
+        @Nullable EffectId predecessor,
+        double fill,
+        List<Item> messages,
+        long senderCluster,
+        long recipientCluster) {
     private static final int MIN_MESSAGE_BYTES = 24;
 
     void write(ByteWriter out) {
@@ -29,6 +38,7 @@ public record MessageBatch(
         }
         out.int64(Double.doubleToLongBits(fill)).int32(messages.size());
         messages.forEach(message -> Item.writeId(message.id(), out).bytes(message.payload()));
+        out.int64(senderCluster).int64(recipientCluster);
     }
 
     public static MessageBatch read(ByteReader in) throws MalformedException {
@@ -43,6 +53,15 @@ public record MessageBatch(
             messages.add(new Item(Item.readId(in), 0, "", in.bytes("message")));
         }
         ByteReader.require(!messages.isEmpty(), "messages", "there must be at least one");
-        return new MessageBatch(sender, name, mark, predecessor, fill, messages);
+        boolean namesClusters = in.hasMore();
+        return new MessageBatch(
+                sender,
+                name,
+                mark,
+                predecessor,
+                fill,
+                messages,
+                namesClusters ? in.int64("senderCluster") : 0,
+                namesClusters ? in.int64("recipientCluster") : 0);
     }
 }

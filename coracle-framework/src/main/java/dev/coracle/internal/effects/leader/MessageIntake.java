@@ -35,6 +35,8 @@ public final class MessageIntake<C> {
     private final Settings<C, ?, ?> settings;
     private final EffectState state;
     private final BeginPolicy beginPolicy;
+    private final AddressBook addresses;
+    private final Closure closure;
     private final Limits limits;
     private final Pacer pacer;
     private final EffectReport report;
@@ -44,6 +46,8 @@ public final class MessageIntake<C> {
             Settings<C, ?, ?> settings,
             EffectState state,
             BeginPolicy beginPolicy,
+            AddressBook addresses,
+            Closure closure,
             Limits limits,
             Pacer pacer,
             EffectReport report,
@@ -51,6 +55,8 @@ public final class MessageIntake<C> {
         this.settings = settings;
         this.state = state;
         this.beginPolicy = beginPolicy;
+        this.addresses = addresses;
+        this.closure = closure;
         this.limits = limits;
         this.pacer = pacer;
         this.report = report;
@@ -62,10 +68,15 @@ public final class MessageIntake<C> {
         // What this member has applied is committed, even if it is a new leader that lags.
         Receipt known = state.receiptFor(delivery.sender());
         Limits.Part full = fullFor(delivery, true);
+        Failure refusal = refusalOf(delivery);
         if (settings.group.isEmpty()) {
             reply.failed(Replies.refused("only the groups of a RaftHost take messages"));
-        } else if (beginPolicy.hasIdentity() && !delivery.messages().get(0).id().isAfter(known.last())) {
+        } else if (beginPolicy.hasIdentity()
+                && addresses.accepts(delivery)
+                && !delivery.messages().get(0).id().isAfter(known.last())) {
             reply.done(known);
+        } else if (refusal != null) {
+            reply.failed(refusal);
         } else if (full != null && needsRoom(delivery.messages().get(0))) {
             reply.failed(report.overloaded(full));
         } else {
@@ -75,6 +86,14 @@ public final class MessageIntake<C> {
                 reply.failed(Replies.refused("a message cannot be read: " + e.getMessage()));
             }
         }
+    }
+
+    private @Nullable Failure refusalOf(MessageBatch delivery) {
+        if (!addresses.accepts(delivery)) {
+            return Replies.refused(
+                    "one of the two groups has been replaced or deleted, or the recipient's host has not heard of the sender yet");
+        }
+        return closure.isComplete() ? Closure.REFUSAL : null;
     }
 
     private boolean needsRoom(Item item) {
@@ -124,21 +143,33 @@ public final class MessageIntake<C> {
                     item.payload()));
             predecessor = item.id();
         }
-        beginPolicy.beforeMessages(needed, deadlineNanos, reply, () -> {
-            Collector collector = new Collector(entries.size(), reply);
-            entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
-                // No message counts after one that was left out.
-                Failure failure = collector.failure;
-                Limits.Part full = failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
-                if (failure != null) {
-                    turn.failed(failure);
-                } else if (full != null) {
-                    turn.failed(report.overloaded(full));
-                } else {
-                    proposals.propose(entry, deadlineNanos, turn);
-                }
-            }));
-        });
+        Runnable propose = () -> propose(delivery, entries, addingNothing, deadlineNanos, reply);
+        beginPolicy.beforeMessages(
+                needed,
+                deadlineNanos,
+                reply,
+                () -> addresses.bind(delivery.senderName(), deadlineNanos, reply, propose));
+    }
+
+    private void propose(
+            MessageBatch delivery,
+            List<EffectEntry.Receive> entries,
+            Set<EffectId> addingNothing,
+            long deadlineNanos,
+            Reply<Receipt> reply) {
+        Collector collector = new Collector(entries.size(), reply);
+        entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
+            // No message counts after one that was left out.
+            Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
+            Limits.Part full = failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
+            if (failure != null) {
+                turn.failed(failure);
+            } else if (full != null) {
+                turn.failed(report.overloaded(full));
+            } else {
+                proposals.propose(entry, deadlineNanos, turn);
+            }
+        }));
     }
 
     private Needs check(Message message) {

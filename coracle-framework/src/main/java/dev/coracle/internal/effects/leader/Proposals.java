@@ -3,6 +3,8 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -28,6 +30,15 @@ public record Proposals(NodeSlot node, Timing timing, EntryClock clock) {
                     reply,
                     timeMillis -> running.propose(
                             entry.encode(), NativeFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
+        }
+    }
+
+    void require(Version version, long deadlineNanos, Reply<@Nullable Object> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.propose(new Envelope.RequireVersion(version).encode(), deadlineNanos, reply);
         }
     }
 

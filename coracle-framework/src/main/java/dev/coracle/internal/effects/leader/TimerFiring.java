@@ -3,9 +3,12 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Item;
 import dev.coracle.node.Reply;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,7 +22,11 @@ public final class TimerFiring {
     /** The longest sleep. It bounds the delay when the clock is set forward, and the wake-ups that the worker holds. */
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
+    /** A timer with a longer name might not fit into an entry, and is fired as the first one. */
+    private static final int MAX_NAME_BYTES = 1024;
+
     private final EffectState state;
+    private final Closure closure;
     private final Limits limits;
     private final Pacer pacer;
     private final Proposals proposals;
@@ -30,8 +37,13 @@ public final class TimerFiring {
 
     private boolean firing;
 
-    public TimerFiring(EffectState state, Limits limits, Pacer pacer, Proposals proposals, EffectThread worker) {
+    /** Falls when timers schedule earlier ones, which makes the entries behind them void. */
+    private int batchLimit = MAX_IN_FLIGHT;
+
+    public TimerFiring(
+            EffectState state, Closure closure, Limits limits, Pacer pacer, Proposals proposals, EffectThread worker) {
         this.state = state;
+        this.closure = closure;
         this.limits = limits;
         this.pacer = pacer;
         this.proposals = proposals;
@@ -40,18 +52,28 @@ public final class TimerFiring {
 
     /** @param again asks for another call */
     void advance(Runnable again) {
-        long firstMillis = firing ? Long.MAX_VALUE : state.counts().firstTimerMillis();
+        long firstMillis = firing || state.origin().isHeldCopy()
+                ? Long.MAX_VALUE
+                : state.counts().firstTimerMillis();
         if (firstMillis == Long.MAX_VALUE) {
             return;
         }
         long nowMillis = proposals.nowMillis();
         if (firstMillis > nowMillis) {
             ringIn(TimeUnit.MILLISECONDS.toNanos(Math.min(firstMillis - nowMillis, MAX_SLEEP_MILLIS)), again);
-        } else if (limits.backlog.isFull()) {
-            // On a host the limit may rise without any change in this group.
+        } else if (limits.backlog.isFull() || closure.isComplete()) {
+            // Either may end without any change in this group.
             ringIn(proposals.timing().electionNanos(), again);
         } else {
-            fire(Math.max(1, state.countDueTimers(nowMillis, (int) Math.min(MAX_IN_FLIGHT, pacer.window()))), again);
+            long knownIndex = state.recordedIndex();
+            List<Item> due = state.dueTimers(nowMillis, (int) Math.max(1, Math.min(batchLimit, pacer.window())));
+            if (!due.isEmpty()) {
+                fire(
+                        due.stream()
+                                .map(timer -> entryFor(timer, due.get(0), knownIndex))
+                                .toList(),
+                        again);
+            }
         }
     }
 
@@ -69,27 +91,42 @@ public final class TimerFiring {
         }
     }
 
-    private void fire(int count, Runnable again) {
+    private EffectEntry entryFor(Item timer, Item first, long knownIndex) {
+        return state.isRecording() && timer.name().length() <= MAX_NAME_BYTES
+                ? new EffectEntry.FireTimer(
+                        timer.name(), timer.id().index(), timer.timeMillis(), first.timeMillis(), knownIndex)
+                : new EffectEntry.Fire();
+    }
+
+    private void fire(List<EffectEntry> entries, Runnable again) {
         firing = true;
-        AtomicInteger open = new AtomicInteger(count);
+        AtomicInteger open = new AtomicInteger(entries.size());
+        AtomicInteger fired = new AtomicInteger();
         AtomicBoolean failed = new AtomicBoolean();
         Runnable countDown = () -> {
             if (open.decrementAndGet() == 0) {
                 worker.schedule(
                         () -> {
                             firing = false;
+                            batchLimit = Math.min(
+                                    MAX_IN_FLIGHT, 1 + 2 * (fired.get() < entries.size() ? fired.get() : batchLimit));
                             again.run();
                         },
                         failed.get() ? RETRY_NANOS : 0);
             }
         };
-        Reply<@Nullable Object> reply = Replies.<@Nullable Object>of(applied -> countDown.run(), failure -> {
-            failed.set(true);
-            countDown.run();
-        });
+        Reply<@Nullable Object> reply = Replies.<@Nullable Object>of(
+                hasFired -> {
+                    fired.addAndGet(Objects.equals(hasFired, true) ? 1 : 0);
+                    countDown.run();
+                },
+                failure -> {
+                    failed.set(true);
+                    countDown.run();
+                });
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        for (int i = 0; i < count; i++) {
-            pacer.submit(deadlineNanos, reply, turn -> proposals.propose(new EffectEntry.Fire(), deadlineNanos, turn));
+        for (EffectEntry entry : entries) {
+            pacer.submit(deadlineNanos, reply, turn -> proposals.propose(entry, deadlineNanos, turn));
         }
     }
 }

@@ -131,7 +131,7 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Lets a restored cluster publish. */
+    /** Lets a restored cluster publish. With {@link Origin#HELD_COPY} it holds the effects of a copy. */
     record Release(long cluster) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -167,6 +167,99 @@ public sealed interface EffectEntry {
         }
     }
 
+    /** Switches a group to the rules of level 8. The types from here on need that level, and follow this entry. */
+    record StartRecording() implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return start(11).toByteArray();
+        }
+    }
+
+    /**
+     * The {@linkplain EffectDigests digest} of the effects that the entries after {@code after}, up to {@code last}, had on the leader.
+     *
+     * @param applicationVersion that of the leader
+     */
+    record Digest(long after, long last, long digest, int applicationVersion) implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return start(12)
+                    .int64(after)
+                    .int64(last)
+                    .int64(digest)
+                    .int32(applicationVersion)
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Fires a timer, unless it was cancelled or replaced, or another one must fire first. The result tells whether it has.
+     *
+     * @param index that of the entry which has scheduled it
+     * @param dueMillis its time on the leader
+     * @param firstMillis the time of the leader's first timer
+     * @param knownIndex the leader knew the timers of all entries up to this one
+     */
+    record FireTimer(String name, long index, long dueMillis, long firstMillis, long knownIndex)
+            implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return start(13)
+                    .bytes(Item.bytesOf(name))
+                    .int64(index)
+                    .int64(dueMillis)
+                    .int64(firstMillis)
+                    .int64(knownIndex)
+                    .toByteArray();
+        }
+
+        /** True of every earlier timer if the members agree. One that a changed leader does not have holds up no other. */
+        boolean waitsFor(Item earlier) {
+            return earlier.id().index() > knownIndex
+                    || (firstMillis <= earlier.timeMillis() && earlier.timeMillis() <= dueMillis);
+        }
+
+        @Override
+        public String toString() {
+            return "timer " + TimerNames.shown(name) + " of entry " + index;
+        }
+    }
+
+    /** Removes up to a number of keys that have expired at the entry's time. */
+    record ExpireKeys(int limit) implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return start(14).int32(limit).toByteArray();
+        }
+    }
+
+    /**
+     * Accepts exactly one gap: the next message to a group follows {@code received} in place of {@code delivered}.
+     *
+     * @param received the recipient's last message from this group
+     */
+    record CloseGap(String group, EffectId delivered, Receipt received) implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return received.write(Item.writeId(delivered, start(15).text(group)))
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Closes a group for its deletion: commands, timers and messages whose entries are before a time are not applied.
+     *
+     * @param cluster the group's cluster id. The leader of a restored group, which has another one, opens it
+     */
+    record CloseGroup(long untilMillis, long cluster) implements EffectEntry {
+        public static final CloseGroup OPEN = new CloseGroup(0, 0);
+
+        @Override
+        public byte[] encode() {
+            return start(16).int64(untilMillis).int64(cluster).toByteArray();
+        }
+    }
+
     private static ByteWriter start(int type) {
         return new ByteWriter().int8(Envelope.EFFECTS).int8(type);
     }
@@ -194,6 +287,18 @@ public sealed interface EffectEntry {
             case 8 -> new AcceptGap(in.text("group"));
             case 9 -> new Bind(in.text("recipient"), in.int32("shards"), Binding.read(in));
             case 10 -> new Abandon(in.text("recipient"), Binding.read(in), Item.readId(in));
+            case 11 -> new StartRecording();
+            case 12 -> new Digest(in.int64("after"), in.int64("last"), in.int64("digest"), in.int32("version"));
+            case 13 ->
+                new FireTimer(
+                        Item.nameOf(in.bytes("name")),
+                        in.int64("index"),
+                        in.int64("due"),
+                        in.int64("first"),
+                        in.int64("known"));
+            case 14 -> new ExpireKeys(in.int32("limit"));
+            case 15 -> new CloseGap(in.text("group"), Item.readId(in), Receipt.read(in));
+            case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
             default ->
                 throw new MalformedException(
                         "type",

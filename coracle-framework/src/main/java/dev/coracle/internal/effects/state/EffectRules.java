@@ -30,6 +30,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     private final Codec<C> codec;
     private final KeyRules<R> keys;
     private final UnaryOperator<String> names;
+    private final ChangeDetector detector;
 
     /** Null if the application's commands have no effects. */
     private final @Nullable ActiveStateMachine<C, R> active;
@@ -43,6 +44,11 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     private volatile boolean hasHistory;
 
     public EffectRules(Settings<C, R, ?> settings) {
+        this(settings, AgreementStore.NONE);
+    }
+
+    public EffectRules(Settings<C, R, ?> settings, AgreementStore agreements) {
+        detector = new ChangeDetector(settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         keys = new KeyRules<>(state, settings.results);
         names = settings.names;
@@ -52,6 +58,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
 
     public EffectState state() {
         return state;
+    }
+
+    public ChangeDetector detector() {
+        return detector;
     }
 
     /** Thread-safe. */
@@ -65,10 +75,26 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     }
 
     @Override
-    public void beforeCommand() {
+    public void afterEntry(long index) {
+        if (state.digests.isEntryTouched()) {
+            boolean isNews;
+            synchronized (state) {
+                isNews = state.digests.endEntry(index);
+            }
+            if (isNews) {
+                state.onUnrecorded.run();
+            }
+        }
+    }
+
+    @Override
+    public void beforeCommand(EntryInfo entry) {
         if (!hasHistory) {
             hasHistory = true;
             requireFittingMachine();
+        }
+        if (state.closure.untilMillis() != 0 && state.isClosed(millisOf(entry))) {
+            throw new CommandRefusedException(EffectState.CLOSED);
         }
     }
 
@@ -110,8 +136,13 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
                 result = keys.apply(entry, term, keyed, commands);
             } else if (decoded instanceof EffectEntry.Receive message) {
                 result = receive(entry, message, commands);
-            } else if (decoded instanceof EffectEntry.Fire) {
-                fire(entry, commands);
+            } else if (decoded instanceof EffectEntry.Fire || decoded instanceof EffectEntry.FireTimer) {
+                result = fire(entry, decoded, commands);
+            } else if (decoded instanceof EffectEntry.Digest digest) {
+                compare(digest);
+            } else if (decoded instanceof EffectEntry.StartRecording) {
+                detector.start();
+                change(entry, decoded);
             } else {
                 change(entry, decoded);
                 requireFittingMachine();
@@ -123,12 +154,27 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return result;
     }
 
+    private void compare(EffectEntry.Digest entry) {
+        if (state.digests.isNext(entry)) {
+            // In this order, since a leader carries out the effects as soon as they count as recorded.
+            detector.onDigest(entry, state.digests.agreesWith(entry));
+            synchronized (state) {
+                state.digests.recordTo(entry.last());
+            }
+        }
+    }
+
     private void change(EntryInfo info, EffectEntry entry) throws MalformedException {
         long index = info.index();
         synchronized (state) {
             Origin origin = state.origin;
             if (entry instanceof EffectEntry.Begin begin) {
                 begin(begin, origin);
+            } else if (entry instanceof EffectEntry.StartRecording) {
+                state.digests.start(index);
+                state.used = true;
+            } else if (entry instanceof EffectEntry.ExpireKeys expire) {
+                keys.expire(millisOf(info), expire.limit());
             } else if (!origin.hasBegun()) {
                 LOG.debug("entry {} has no effect, since effects have not begun", index);
             } else if (entry instanceof EffectEntry.Acknowledge acknowledge) {
@@ -141,6 +187,13 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
                 state.outboxes.bind(bind.recipient(), bind.binding());
             } else if (entry instanceof EffectEntry.Abandon abandon) {
                 abandon(info, abandon);
+            } else if (entry instanceof EffectEntry.CloseGroup close) {
+                state.closure = close;
+            } else if (entry instanceof EffectEntry.CloseGap gap) {
+                state.marks.raise(gap.received().mark(), index);
+                if (new EffectId(term, index, 0).isAfter(gap.received().last())) {
+                    state.outboxes.closeGap(gap);
+                }
             } else if (entry instanceof EffectEntry.Release release) {
                 state.origin = new Origin(origin.identity(), origin.group(), origin.active(), release.cluster());
             } else {
@@ -155,7 +208,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     /** Each message becomes a timer, so that its return is a command of its own. A return has nobody left to take it. */
     private void abandon(EntryInfo entry, EffectEntry.Abandon abandon) throws MalformedException {
         String reason = state.outboxes.recipients().containsKey(abandon.recipient())
-                ? "the group was deleted, and may have applied the message before"
+                ? Message.RECIPIENT_DELETED
                 : "there is no such group; create it first";
         int position = 0;
         for (Item item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
@@ -164,7 +217,8 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
                 EffectId id = new EffectId(term, entry.index(), position++);
                 byte[] payload = Message.returnOf(message.body(), abandon.recipient(), reason, 0)
                         .encode();
-                state.timers.put(new Item(id, millisOf(entry), Recorder.OF_RETURN + id, payload));
+                state.timers.put(new Item(id, millisOf(entry), TimerNames.OF_RETURN + id, payload));
+                state.digests.add(EffectDigests.of('r', id.position(), abandon.recipient(), 0));
             }
         }
     }
@@ -183,23 +237,51 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         state.used = true;
     }
 
-    private void fire(EntryInfo entry, Commands<R> commands) throws MalformedException {
-        Item timer;
-        synchronized (state) {
-            timer = state.timers.takeDue(millisOf(entry));
-        }
+    /** Returns whether a timer has fired. */
+    private boolean fire(EntryInfo entry, EffectEntry fire, Commands<R> commands) throws MalformedException {
+        Item timer = takeTimer(fire, millisOf(entry));
         if (timer == null) {
-            return;
+            return false;
         }
-        if (timer.name().startsWith(Recorder.OF_RETURN)) {
+        if (timer.name().startsWith(TimerNames.OF_RETURN)) {
             takeReturn(entry, Message.decode(timer.payload()), commands);
-            return;
+            return true;
         }
         try {
             // The machine may change the bytes of its command, which a snapshot may still have to write.
             commands.apply(entry, timer.payload().clone());
         } catch (CommandRefusedException e) {
-            LOG.debug("the command of the timer at entry {} is refused: {}", entry.index(), e.getMessage());
+            countRefusal(entry, timer, e);
+        }
+        return true;
+    }
+
+    private @Nullable Item takeTimer(EffectEntry fire, long nowMillis) {
+        synchronized (state) {
+            if (state.isClosed(nowMillis)) {
+                return null;
+            }
+            if (fire instanceof EffectEntry.FireTimer named) {
+                return named.dueMillis() <= nowMillis ? state.timers.take(named) : null;
+            }
+            return state.timers.takeDue(nowMillis);
+        }
+    }
+
+    /** Logs ever fewer of them, since an application may refuse timers as a matter of course. */
+    private void countRefusal(EntryInfo entry, Item timer, CommandRefusedException refusal) {
+        long count;
+        synchronized (state) {
+            count = ++state.refusedTimers;
+        }
+        if (Long.bitCount(count) == 1 || LOG.isDebugEnabled()) {
+            String text = (TimerNames.shown(timer.name()) + ": " + refusal.getMessage()).replaceAll("\\p{Cc}", " ");
+            LOG.info(
+                    "entry {} of \"{}\" refuses the timer {} ({} since the start)",
+                    entry.index(),
+                    state.origin.group(),
+                    text,
+                    count);
         }
     }
 
@@ -210,8 +292,9 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         synchronized (state) {
             state.marks.raise(receive.mark(), entry.index());
             EffectId last = state.received.getOrDefault(receive.sender(), EffectId.NONE);
-            isNext =
-                    receive.id().isAfter(last) && (receive.predecessor() == null || last.equals(receive.predecessor()));
+            isNext = receive.id().isAfter(last)
+                    && !state.isClosed(millisOf(entry))
+                    && (receive.predecessor() == null || last.equals(receive.predecessor()));
             if (isNext) {
                 state.received.put(receive.sender(), receive.id());
             }
@@ -240,6 +323,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         Item item = new Item(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
         synchronized (state) {
             state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
+            state.digests.add(EffectDigests.of('r', 0, sender, 0));
         }
     }
 
@@ -247,6 +331,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         Returned returned = message.returned();
         synchronized (state) {
             state.returned++;
+            state.digests.add(0);
         }
         try {
             Optional<byte[]> answer = commands.onReturned(
@@ -277,7 +362,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     /** A snapshot from before the effects could not be told from one of an application that has run without them. */
     @Override
     public boolean mayPin() {
-        return !activeFromStart || state.origin.active();
+        return (!activeFromStart || state.origin.active()) && !detector.replays(state.recordedIndex());
     }
 
     @Override
@@ -291,6 +376,9 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         if (data != null) {
             state.clear();
             state.restore(data);
+        }
+        if (state.isRecording()) {
+            detector.start();
         }
         hasHistory = true;
         requireFittingMachine();

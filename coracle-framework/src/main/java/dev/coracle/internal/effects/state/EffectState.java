@@ -21,10 +21,16 @@ import org.jspecify.annotations.Nullable;
  * which it never holds while the application runs. The public methods are for the leader's work, and any thread may call them.
  */
 public final class EffectState {
+    /** Why a group refuses commands before its deletion. */
+    public static final String CLOSED = "the group is being deleted";
+
     private static final int FIRST_VERSION = 1;
 
     /** Adds the bindings. It is written only if there are any. */
-    private static final int VERSION = 2;
+    private static final int WITH_BINDINGS = 2;
+
+    /** Adds the digests and the end of a closure. It is written from {@link EffectEntry.StartRecording} on. */
+    private static final int WITH_DIGESTS = 3;
 
     /** The estimated heap of each part, in bytes. */
     public record Sizes(long backlog, long timers, long keys) {
@@ -50,12 +56,19 @@ public final class EffectState {
     public record Pending(Address address, int count, long bytes, Item oldest, EffectId newest) {}
 
     /** The numbers of an {@code EffectsStatus}. The times are {@link Long#MAX_VALUE} without a timer or key. */
-    public record Counts(int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned) {}
+    public record Counts(
+            int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
 
     Outboxes outboxes = new Outboxes();
     Schedule timers = new Schedule();
     Schedule keys = new Schedule();
     Marks marks = new Marks(0);
+    volatile EffectDigests digests = new EffectDigests();
+
+    volatile EffectEntry.CloseGroup closure = EffectEntry.CloseGroup.OPEN;
+
+    /** How many commands of timers this member has refused since its start. No replicated state. */
+    long refusedTimers;
 
     /** The last message from each sender, by its identity. */
     final NavigableMap<Long, EffectId> received = new TreeMap<>();
@@ -68,10 +81,16 @@ public final class EffectState {
 
     private volatile Sizes sizes = Sizes.NONE;
     private LongConsumer onChange = growthBytes -> {};
+    Runnable onUnrecorded = () -> {};
 
     /** Sets who is told of each change, and of the bytes that it has added, on the applier thread. Called before the applier runs. */
     public void onChange(LongConsumer listener) {
         onChange = listener;
+    }
+
+    /** Sets who is told that there is a {@link #nextDigest}, in the same way. */
+    public void onUnrecorded(Runnable listener) {
+        onUnrecorded = listener;
     }
 
     /** Called after a change, without the lock. */
@@ -98,6 +117,30 @@ public final class EffectState {
         return used;
     }
 
+    /** Whether the group follows the rules of level 8. */
+    public boolean isRecording() {
+        return digests.isOn();
+    }
+
+    /** The last entry whose effects the log has recorded. */
+    public long recordedIndex() {
+        return digests.recorded();
+    }
+
+    /** Null if the log has recorded all effects. */
+    public synchronized EffectEntry.@Nullable Digest nextDigest(int applicationVersion) {
+        return digests.next(applicationVersion);
+    }
+
+    public boolean isClosed(long nowMillis) {
+        long untilMillis = closure.untilMillis();
+        return untilMillis != 0 && nowMillis < untilMillis;
+    }
+
+    public EffectEntry.CloseGroup closure() {
+        return closure;
+    }
+
     public Origin origin() {
         return origin;
     }
@@ -107,7 +150,8 @@ public final class EffectState {
     }
 
     public synchronized Counts counts() {
-        return new Counts(timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned);
+        return new Counts(
+                timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers);
     }
 
     public synchronized List<Address> pendingAddresses() {
@@ -131,7 +175,7 @@ public final class EffectState {
         return found;
     }
 
-    /** Returns null if the outbox has nothing after an id. A batch ends with the item that reaches {@code maxBytes}. */
+    /** Returns null if the outbox has no recorded effect after an id. A batch ends with the item that reaches {@code maxBytes}. */
     public synchronized @Nullable Batch batchAfter(Address address, EffectId sent, long maxBytes) {
         Outbox outbox = outboxes.all().get(address);
         if (outbox == null) {
@@ -140,7 +184,9 @@ public final class EffectState {
         int first = outbox.placeAfter(sent);
         List<Item> items = new ArrayList<>();
         long bytes = 0;
-        for (int place = first; place < outbox.size() && bytes < maxBytes; place++) {
+        for (int place = first;
+                place < outbox.size() && digests.covers(outbox.get(place)) && bytes < maxBytes;
+                place++) {
             items.add(outbox.get(place));
             bytes += outbox.get(place).bytes();
         }
@@ -169,8 +215,39 @@ public final class EffectState {
         return outboxes.hasPending(recipient);
     }
 
-    public synchronized int countDueTimers(long nowMillis, int limit) {
-        return timers.countDue(nowMillis, limit);
+    /** The timers that may fire now, in their order. */
+    public synchronized List<Item> dueTimers(long nowMillis, int limit) {
+        return timers.first(limit, timer -> timer.timeMillis() <= nowMillis && digests.covers(timer));
+    }
+
+    public synchronized List<Item> firstTimers(int limit) {
+        return timers.first(limit, timer -> true);
+    }
+
+    public synchronized long countUpTo(Address address, EffectId id) {
+        Outbox outbox = outboxes.all().get(address);
+        return outbox == null ? 0 : outbox.placeAfter(id);
+    }
+
+    /** See {@link Outbox#lastUpTo}. With {@link EffectId#NONE} it is the last message that the group has acknowledged. */
+    public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
+        Outbox outbox = outboxes.all().get(Address.ofGroup(group));
+        return outbox == null ? EffectId.NONE : outbox.lastUpTo(id);
+    }
+
+    public synchronized boolean acceptsGap(String group) {
+        Outbox outbox = outboxes.all().get(Address.ofGroup(group));
+        return outbox != null && outbox.acceptsGap();
+    }
+
+    public synchronized Positions positions() {
+        Map<String, EffectId> delivered = new TreeMap<>();
+        outboxes.all().forEach((address, outbox) -> {
+            if (address.kind() == Address.Kind.GROUP) {
+                delivered.put(address.name(), outbox.before(0));
+            }
+        });
+        return new Positions(origin.identity(), delivered, new TreeMap<>(received));
     }
 
     public synchronized long expiredKeyBytes(long nowMillis) {
@@ -205,9 +282,12 @@ public final class EffectState {
         Map<Long, EffectId> senders = new TreeMap<>(received);
         Map<String, Binding> bindings = new TreeMap<>(outboxes.bindings);
         List<Section> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
+        int version = isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
+        Section pinnedDigests = digests.pin();
+        EffectEntry.CloseGroup pinnedClosure = closure;
         return target -> {
             DataOutputStream out = Pieces.writeTo(target);
-            out.writeByte(bindings.isEmpty() ? FIRST_VERSION : VERSION);
+            out.writeByte(version);
             pinnedOrigin.write(out);
             out.writeLong(mark);
             out.writeLong(returnedCount);
@@ -219,7 +299,7 @@ public final class EffectState {
             for (Section section : sections) {
                 section.write(out);
             }
-            if (!bindings.isEmpty()) {
+            if (version >= WITH_BINDINGS) {
                 out.writeInt(bindings.size());
                 for (Map.Entry<String, Binding> bound : bindings.entrySet()) {
                     out.writeUTF(bound.getKey());
@@ -227,6 +307,11 @@ public final class EffectState {
                     out.writeLong(bound.getValue().group());
                     out.writeLong(bound.getValue().senderCluster());
                 }
+            }
+            if (version >= WITH_DIGESTS) {
+                pinnedDigests.write(out);
+                out.writeLong(pinnedClosure.untilMillis());
+                out.writeLong(pinnedClosure.cluster());
             }
             out.close();
         };
@@ -240,11 +325,11 @@ public final class EffectState {
         received.clear();
     }
 
-    /** Reads without the lock, since the node's loop takes that for the status. */
+    /** Reads a snapshot without this object's lock, since the node's loop needs that lock for the status. */
     void restore(InputStream source) throws IOException {
         DataInputStream in = Pieces.readFrom(source);
         int version = in.readUnsignedByte();
-        if (version != FIRST_VERSION && version != VERSION) {
+        if (version < FIRST_VERSION || version > WITH_DIGESTS) {
             throw new IOException(
                     "the snapshot's effects have version " + version + ", which is not known here, update this node");
         }
@@ -258,8 +343,12 @@ public final class EffectState {
         read.outboxes.read(in);
         read.timers.read(in);
         read.keys.read(in);
-        for (int left = version == VERSION ? in.readInt() : 0; left > 0; left--) {
+        for (int left = version >= WITH_BINDINGS ? in.readInt() : 0; left > 0; left--) {
             read.outboxes.bindings.put(in.readUTF(), new Binding(in.readLong(), in.readLong(), in.readLong()));
+        }
+        if (version >= WITH_DIGESTS) {
+            read.digests.read(in);
+            read.closure = new EffectEntry.CloseGroup(in.readLong(), in.readLong());
         }
         if (in.read() >= 0) {
             throw new IOException("bytes follow the end of the snapshot's effects");
@@ -272,6 +361,8 @@ public final class EffectState {
         timers = read.timers;
         keys = read.keys;
         marks = read.marks;
+        digests = read.digests;
+        closure = read.closure;
         received.putAll(read.received);
         returned = read.returned;
         origin = read.origin;

@@ -30,6 +30,10 @@ public record Item(EffectId id, long timeMillis, String name, byte[] payload) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
+    static byte[] bytesOf(String name) {
+        return name.getBytes(StandardCharsets.ISO_8859_1);
+    }
+
     /** An estimate of the heap that it takes. */
     public long bytes() {
         return OVERHEAD_BYTES + (long) payload.length + (name.isEmpty() ? 0 : NAMED_OVERHEAD_BYTES + name.length());

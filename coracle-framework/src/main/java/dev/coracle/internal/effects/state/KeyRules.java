@@ -44,6 +44,10 @@ final class KeyRules<R extends @Nullable Object> {
         if (known != null && known.timeMillis() > nowMillis) {
             return repeat(known, fingerprint);
         }
+        if (state.isClosed(nowMillis)) {
+            // The key must not keep this refusal, since the deletion may fail.
+            return new Sessions.Outcome.Refused(Failure.Kind.REFUSED_CONFIG, EffectState.CLOSED);
+        }
         Sessions.Outcome outcome;
         byte[] payload;
         try {
@@ -61,12 +65,17 @@ final class KeyRules<R extends @Nullable Object> {
 
     private void keep(Item key, long nowMillis) {
         synchronized (state) {
-            int removed = 0;
-            while (removed < MAX_REMOVALS && state.keys.takeDue(nowMillis) != null) {
-                removed++;
-            }
+            expire(nowMillis, MAX_REMOVALS);
             state.keys.put(key);
             state.used = true;
+        }
+    }
+
+    /** The caller holds the state's lock. */
+    void expire(long nowMillis, int limit) {
+        int removed = 0;
+        while (removed < limit && state.keys.takeDue(nowMillis) != null) {
+            removed++;
         }
     }
 

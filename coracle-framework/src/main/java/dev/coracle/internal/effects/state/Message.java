@@ -20,6 +20,9 @@ public record Message(long keyHash, int version, String type, byte[] body) {
     /** The most that an entry adds to a message's command: names, ids, and the reason of a refusal. */
     public static final int OVERHEAD_BYTES = 4 << 10;
 
+    /** The reason for the return of a deleted recipient's messages. Snapshots have these words, and they decide the kind. */
+    static final String RECIPIENT_DELETED = "the group was deleted, and may have applied the message before";
+
     private static final int MAX_REASON_CHARS = 800;
 
     /** The return of a command, for the shard with a number. */
@@ -42,7 +45,10 @@ public record Message(long keyHash, int version, String type, byte[] body) {
 
     Returned returned() throws MalformedException {
         ByteReader in = new ByteReader(body);
-        return new Returned(in.text("recipient"), in.text("reason"), in.rest());
+        String recipient = in.text("recipient");
+        String reason = in.text("reason");
+        Returned.Kind kind = reason.equals(RECIPIENT_DELETED) ? Returned.Kind.RECIPIENT_DELETED : Returned.Kind.REFUSED;
+        return new Returned(kind, recipient, reason, in.rest());
     }
 
     byte[] encode() {

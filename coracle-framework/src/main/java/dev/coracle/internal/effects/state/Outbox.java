@@ -80,6 +80,18 @@ final class Outbox {
         }
     }
 
+    /** The last effect up to an id, or the last acknowledged one if that is later. It equals the id of a receiver that has no gap. */
+    EffectId lastUpTo(EffectId id) {
+        return before(placeAfter(id));
+    }
+
+    /** Makes an id the predecessor of the next item. No pending item may be before it. */
+    void continueAfter(EffectId id) {
+        Check.that(placeAfter(id) == 0, "an effect before entry %d is pending", id.index());
+        acknowledged = id;
+        acceptsGap = false;
+    }
+
     boolean acceptsGap() {
         return acceptsGap;
     }

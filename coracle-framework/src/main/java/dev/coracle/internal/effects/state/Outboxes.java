@@ -76,6 +76,18 @@ final class Outboxes {
         }
     }
 
+    /** Applies the entry unless the gap has changed, or its recipient is forgotten. */
+    void closeGap(EffectEntry.CloseGap gap) {
+        Address address = Address.ofGroup(gap.group());
+        if (shards.containsKey(GroupNames.setOf(gap.group()))) {
+            Outbox outbox = outboxes.computeIfAbsent(address, absent -> new Outbox());
+            if (outbox.lastUpTo(gap.received().last()).equals(gap.delivered())) {
+                acknowledge(address, gap.received().last());
+                outbox.continueAfter(gap.received().last());
+            }
+        }
+    }
+
     /** Records a recipient's number of shards, unless it is known, and distributes the messages that have waited for it. */
     void resolve(String recipient, int count) {
         shards.putIfAbsent(recipient, count);

@@ -1,6 +1,9 @@
 package dev.coracle.internal.effects.state;
 
 import dev.coracle.effects.EffectId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 
 /**
  * A receiver's confirmation of all effects up to an id.
@@ -9,4 +12,12 @@ import dev.coracle.effects.EffectId;
  */
 public record Receipt(EffectId last, long mark) {
     public static final Receipt NONE = new Receipt(EffectId.NONE, 0);
+
+    public ByteWriter write(ByteWriter out) {
+        return Item.writeId(last, out).int64(mark);
+    }
+
+    public static Receipt read(ByteReader in) throws MalformedException {
+        return new Receipt(Item.readId(in), in.int64("mark"));
+    }
 }

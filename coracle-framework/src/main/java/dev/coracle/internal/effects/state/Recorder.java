@@ -6,8 +6,6 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,14 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the effects of one command, and adds them to the state if the command returns. Applier thread only. */
 final class Recorder<C> implements Effects<C> {
-    /** Begins the names of the application's timers, which may be empty. */
-    private static final String OF_COMMAND = "c";
-
-    /** The same for a name with half a surrogate pair, which UTF-8 would confuse with others. */
-    private static final String OF_MALFORMED_NAME = "m";
-
-    /** Begins the names of the timers that return a message which cannot be sent. */
-    static final String OF_RETURN = "r";
 
     private final EffectState state;
     private final Codec<C> commands;
@@ -31,6 +21,15 @@ final class Recorder<C> implements Effects<C> {
 
     /** The changes of the state, in the order of the calls. Null once the command has ended. */
     private @Nullable List<Runnable> changes = new ArrayList<>();
+
+    /** The calls so far. From level 8 on each kind is numbered by itself, so that a new event changes the id of no message. */
+    private int events;
+
+    private int messages;
+    private int timers;
+
+    /** See {@link EffectDigests}. */
+    private long digest;
 
     Recorder(EffectState state, Codec<C> commands, EntryInfo entry, long term) {
         this.state = state;
@@ -51,14 +50,21 @@ final class Recorder<C> implements Effects<C> {
 
     @Override
     public <T> void emit(Topic<T> topic, T event) {
-        Item item = item(now().toEpochMilli(), "", topic.codec().encode(event));
-        changes().add(() -> state.outboxes.add(Address.ofTopic(topic.name()), item));
+        byte[] bytes = topic.codec().encode(event);
+        Item item = new Item(idOf(events++), now().toEpochMilli(), "", bytes);
+        record(
+                'e',
+                item.id().position(),
+                topic.name(),
+                0,
+                () -> state.outboxes.add(Address.ofTopic(topic.name()), item));
     }
 
     @Override
     public void schedule(String name, Instant time, C command) {
-        Item timer = item(millisRoundedUp(time), timerName(name), commands.encode(command));
-        changes().add(() -> state.timers.put(timer));
+        byte[] bytes = commands.encode(command);
+        Item timer = new Item(idOf(timers++), millisRoundedUp(time), TimerNames.of(name), bytes);
+        record('t', timer.id().position(), timer.name(), timer.timeMillis(), () -> state.timers.put(timer));
     }
 
     private static long millisRoundedUp(Instant time) {
@@ -68,18 +74,8 @@ final class Recorder<C> implements Effects<C> {
 
     @Override
     public void cancel(String name) {
-        String timer = timerName(name);
-        changes().add(() -> state.timers.remove(timer));
-    }
-
-    private static String timerName(String name) {
-        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
-        if (new String(bytes, StandardCharsets.UTF_8).equals(name)) {
-            return OF_COMMAND + Item.nameOf(bytes);
-        }
-        ByteBuffer chars = ByteBuffer.allocate(Character.BYTES * name.length());
-        chars.asCharBuffer().put(name);
-        return OF_MALFORMED_NAME + Item.nameOf(chars.array());
+        String timer = TimerNames.of(name);
+        record('c', timers++, timer, 0, () -> state.timers.remove(timer));
     }
 
     @Override
@@ -90,17 +86,24 @@ final class Recorder<C> implements Effects<C> {
             String reason = isAlone
                     ? "only the groups of a RaftHost can send messages"
                     : "message: " + bytes.length + " bytes, must not exceed " + MAX_MESSAGE_BYTES;
-            Item timer = item(
+            EffectId id = idOf(timers++);
+            Item timer = new Item(
+                    id,
                     now().toEpochMilli(),
-                    OF_RETURN + nextId(),
+                    TimerNames.OF_RETURN + id,
                     Message.returnOf(bytes, recipient.name(), reason, 0).encode());
-            changes().add(() -> state.timers.put(timer));
+            record('t', id.position(), timer.name(), timer.timeMillis(), () -> state.timers.put(timer));
             return;
         }
         Message message = new Message(
                 recipient.keyHash(), recipient.commandVersion().applyAsInt(command), recipient.type(), bytes);
-        Item item = item(now().toEpochMilli(), "", message.encode());
-        changes().add(() -> state.outboxes.add(state.outboxes.addressOf(recipient.name(), recipient.keyHash()), item));
+        Item item = new Item(idOf(messages++), now().toEpochMilli(), "", message.encode());
+        record(
+                'm',
+                item.id().position(),
+                recipient.name(),
+                recipient.keyHash(),
+                () -> state.outboxes.add(state.outboxes.addressOf(recipient.name(), recipient.keyHash()), item));
     }
 
     @Override
@@ -109,12 +112,16 @@ final class Recorder<C> implements Effects<C> {
         return state.outboxes.backlog(recipient.name(), recipient.keyHash());
     }
 
-    private Item item(long timeMillis, String name, byte[] payload) {
-        return new Item(nextId(), timeMillis, name, payload);
+    private EffectId idOf(int positionInKind) {
+        return new EffectId(
+                term,
+                entry.index(),
+                state.isRecording() ? positionInKind : changes().size());
     }
 
-    private EffectId nextId() {
-        return new EffectId(term, entry.index(), changes().size());
+    private void record(char kind, int position, String name, long number, Runnable change) {
+        changes().add(change);
+        digest += EffectDigests.of(kind, position, name, number);
     }
 
     private List<Runnable> changes() {
@@ -131,11 +138,16 @@ final class Recorder<C> implements Effects<C> {
             synchronized (state) {
                 all.forEach(Runnable::run);
             }
+            state.digests.add(digest);
             state.changed();
         }
     }
 
     void close() {
         changes = null;
+        // A changed application might give effects to a command that had none, or was refused.
+        if (areActive()) {
+            state.digests.add(0);
+        }
     }
 }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Named items in the order of their times: the timers, or the keys. Not thread-safe. */
@@ -63,15 +64,31 @@ final class Schedule {
         return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().item.timeMillis();
     }
 
-    int countDue(long nowMillis, int limit) {
-        int count = 0;
+    /** The first items, as long as they meet a condition. */
+    List<Item> first(int limit, Predicate<Item> condition) {
+        List<Item> found = new ArrayList<>();
         for (Slot slot : byTime) {
-            if (count == limit || slot.item.timeMillis() > nowMillis) {
+            if (found.size() == limit || !condition.test(slot.item)) {
                 break;
             }
-            count++;
+            found.add(slot.item);
         }
-        return count;
+        return found;
+    }
+
+    /** Removes and returns the timer that an entry names, if that may fire. */
+    @Nullable
+    Item take(EffectEntry.FireTimer fire) {
+        Slot slot = byName.get(fire.name());
+        if (slot == null || slot.item.id().index() != fire.index()) {
+            return null;
+        }
+        Slot earlier = byTime.lower(slot);
+        if (earlier != null && fire.waitsFor(earlier.item)) {
+            return null;
+        }
+        remove(fire.name());
+        return slot.item;
     }
 
     /** Visits only the items between this call's time and the previous one's. */

@@ -2,11 +2,13 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
+import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.replicas.HostFiles;
 import dev.coracle.internal.hosts.replicas.KnownTypes;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.NodeSlot;
 import java.util.SplittableRandom;
 
 /** The parts of a host that serve requests about the life of groups. Each is thread-safe. */
@@ -17,7 +19,8 @@ public record GroupAdmin(
         SurvivorCheck survivors,
         GroupRecoverer recoverer,
         RestorePlanner restores,
-        SeedReceiver seeds) {
+        SeedReceiver seeds,
+        GapFinder gaps) {
     /**
      * Assembles them.
      *
@@ -25,7 +28,8 @@ public record GroupAdmin(
      * @param seed a random number
      */
     public static GroupAdmin of(
-            long host,
+            NodeSlot root,
+            long clusterId,
             CatalogueEditor editor,
             ReplicaSet replicas,
             KnownTypes types,
@@ -34,16 +38,24 @@ public record GroupAdmin(
             GroupContacts contacts,
             Caller caller,
             long seed) {
+        long host = root.id();
+        LeaderRequests leaders = new LeaderRequests(editor, replicas::routeTo);
         // All that draw from it run on the root group's worker.
         SplittableRandom random = new SplittableRandom(seed);
         SurvivorCheck survivors = new SurvivorCheck(host, editor, replicas, files, diskWorker);
         return new GroupAdmin(
                 new GroupCreator(editor, replicas, types, random),
-                new GroupDeleter(editor),
+                new GroupDeleter(editor, leaders, replicas::hasEffects),
                 new ReplicaRepair(host, editor, replicas),
                 survivors,
                 new GroupRecoverer(host, editor, survivors, contacts, caller, random),
                 new RestorePlanner(editor, types, random),
-                new SeedReceiver(host, editor, replicas, files, diskWorker));
+                new SeedReceiver(host, editor, replicas, files, diskWorker),
+                new GapFinder(
+                        editor,
+                        leaders,
+                        replicas::hasEffects,
+                        () -> root.leader() == host,
+                        ClusterIds.isRestored(clusterId)));
     }
 }

@@ -1,51 +1,119 @@
 package dev.coracle.internal.hosts.admin;
 
+import dev.coracle.DeletionReport;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.state.Message;
 import dev.coracle.internal.hosts.planner.Survey;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Deletes groups. Their hosts do the rest when they follow the catalogue. */
 public final class GroupDeleter {
-    private final CatalogueEditor editor;
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    GroupDeleter(CatalogueEditor editor) {
+    private final CatalogueEditor editor;
+    private final LeaderRequests leaders;
+    private final BooleanSupplier hasEffects;
+
+    /** @param hasEffects whether any group of these hosts may have effects */
+    GroupDeleter(CatalogueEditor editor, LeaderRequests leaders, BooleanSupplier hasEffects) {
         this.editor = editor;
+        this.leaders = leaders;
+        this.hasEffects = hasEffects;
     }
 
-    /** Replies whether there was such a group or set, once the hosts that answer have stopped enough of its replicas. */
-    public void delete(String name, long deadlineNanos, Reply<Boolean> reply) {
+    /** Lets the effects leave, and replies once the hosts that answer have stopped enough of its replicas. */
+    public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
         Request request = new Request(name, deadlineNanos, editor.bounded(deadlineNanos, reply));
-        editor.change(
-                deadlineNanos,
-                request::decide,
-                Replies.onDone(
-                        request.reply,
-                        state -> request.awaitStops(editor.timing().tickNanos() / 50)));
+        if (hasEffects.getAsBoolean()) {
+            request.checkAndDrain();
+        } else {
+            request.log();
+        }
     }
 
     private final class Request {
         private final String name;
         private final long patienceNanos;
-        private final Reply<Boolean> reply;
+        private final long deadlineNanos;
+        private final Reply<DeletionReport> reply;
+        private EffectDrain drain;
 
         /** That of the group which was found first; 0 until then. A successor is not meant. */
         private long id;
 
         private List<Long> silent = List.of();
 
-        Request(String name, long deadlineNanos, Reply<Boolean> reply) {
+        Request(String name, long deadlineNanos, Reply<DeletionReport> reply) {
+            this.deadlineNanos = deadlineNanos;
+            drain = new EffectDrain(editor, leaders, List.of(), deadlineNanos);
             this.name = name;
             this.reply = reply;
             patienceNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
+        }
+
+        /** Closes no group that may not be deleted. */
+        void checkAndDrain() {
+            editor.change(
+                    deadlineNanos,
+                    (state, answers) -> {
+                        var unused = decide(state, answers);
+                        return null;
+                    },
+                    Replies.onDone(reply, state -> {
+                        if (id == 0) {
+                            awaitStops(editor.timing().tickNanos() / 50);
+                            return;
+                        }
+                        drain = new EffectDrain(editor, leaders, state.all(name), deadlineNanos);
+                        drain.run(reply, this::log);
+                    }));
+        }
+
+        void log() {
+            editor.change(
+                    deadlineNanos,
+                    this::decide,
+                    Replies.of(
+                            state -> {
+                                warnOfDrops();
+                                awaitStops(editor.timing().tickNanos() / 50);
+                            },
+                            failure -> editor.schedule(() -> onFailure(failure), 0)));
+        }
+
+        private void onFailure(Failure failure) {
+            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+                failInDoubt(failure.kind(), failure.text());
+            } else {
+                drain.undo(() -> reply.failed(failure));
+            }
+        }
+
+        /** A repetition may find no group, so this is the last chance to tell the caller what is dropped. */
+        private void failInDoubt(Failure.Kind kind, String text) {
+            List<String> losses = drain.report(true).lines();
+            reply.failed(Replies.failure(
+                    kind,
+                    losses.isEmpty()
+                            ? text
+                            : text + ". If it is deleted: " + Message.shortened(String.join("; ", losses))));
+        }
+
+        private void warnOfDrops() {
+            drain.report(true).lines().forEach(line -> LOG.warn("deleted {}", line));
         }
 
         @Nullable
@@ -69,6 +137,7 @@ public final class GroupDeleter {
                         + " do not tell whether they still declare it. Start, upgrade or remove them");
             }
             id = first.id();
+            drain.compareWith(state);
             return new CatalogueCommand.Delete(name, id, first.created());
         }
 
@@ -76,13 +145,12 @@ public final class GroupDeleter {
         void awaitStops(long delayNanos) {
             List<Long> awaited = editor.state().deletions().awaited(name);
             if (silent.containsAll(awaited)) {
-                reply.done(id != 0);
+                reply.done(drain.report(id != 0));
             } else if (editor.timing().nanoTime() - patienceNanos >= 0) {
-                reply.failed(
-                        Replies.failure(
-                                Failure.Kind.TIMED_OUT,
-                                "the deletion is recorded, but the hosts " + awaited
-                                        + " have not stopped their replicas yet; a state machine may hang. Repeat the request"));
+                failInDoubt(
+                        Failure.Kind.TIMED_OUT,
+                        "the deletion is recorded, but the hosts " + awaited
+                                + " have not stopped their replicas yet; a state machine may hang. Repeat the request");
             } else {
                 editor.schedule(
                         () -> awaitStops(

@@ -10,9 +10,11 @@ import dev.coracle.internal.catalogue.Seed;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.directory.SkipFiles;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
@@ -222,5 +224,9 @@ public final class HostFiles {
 
     long usableBytes() {
         return directory.usableBytes();
+    }
+
+    AgreementStore agreementsOf(long key, long clusterId) {
+        return new AgreementFile(disk, storage.directoryOf(key), clusterId);
     }
 }

@@ -93,6 +93,12 @@ public final class HostHealth implements HostedGroups {
             readiness.onHostUnready();
             return root.activity().unreadyReason();
         }
+        // Unlike after other stops, the deployment must not go on to the next host.
+        for (ReplicaSlot slot : replicas.own()) {
+            if (slot.status().contradictsLog()) {
+                return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
+            }
+        }
         if (readiness.isReady()) {
             return "";
         }

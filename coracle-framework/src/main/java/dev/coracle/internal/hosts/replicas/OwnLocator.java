@@ -5,6 +5,9 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.effects.leader.DeliverTask;
+import dev.coracle.internal.effects.leader.InquiryTask;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.Attempt;
@@ -48,7 +51,11 @@ final class OwnLocator extends HostLocator {
         } else if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
             return null;
-        } else if (local == null || task instanceof QueryTask<?> || task.kind() == CallKind.DELIVER) {
+        } else if (task instanceof DeliverTask deliver && deliver.delivery().recipientCluster() != row.clusterId()) {
+            // A host of level 7 would not refuse the messages.
+            attempt.giveUp(Replies.refused("the recipient has been replaced"));
+            return null;
+        } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
             // A client's task of this kind cannot be performed as it is, and a service must check each command.
@@ -56,6 +63,14 @@ final class OwnLocator extends HostLocator {
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
         return null;
+    }
+
+    /** These lack the leader's parts until they are decoded there. */
+    private static boolean isAlwaysEncoded(LeaderTask<?> task) {
+        return task instanceof QueryTask<?>
+                || task instanceof DeliverTask
+                || task instanceof ControlTask
+                || task instanceof InquiryTask<?>;
     }
 
     @Override

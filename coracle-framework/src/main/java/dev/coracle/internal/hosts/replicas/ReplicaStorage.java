@@ -6,6 +6,7 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.SkipFiles;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.node.StorageException;
@@ -71,5 +72,10 @@ final class ReplicaStorage implements GroupStorage {
     @Override
     public long usableBytes() {
         return host.usableBytes();
+    }
+
+    @Override
+    public AgreementStore agreements() {
+        return host.agreementsOf(replica.key(), row.clusterId());
     }
 }

@@ -9,6 +9,7 @@ import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Reply;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * The versions of a hosted group. The root group's requirement holds for all groups, and the catalogue fixes whether a group's
@@ -57,5 +58,10 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
             Version ofHosts = new Version(needed.level(), false, needed.application());
             rootGate.pass(ofHosts, deadlineNanos, reply, () -> reply.done(Done.DONE));
         }
+    }
+
+    @Override
+    public void askFounders(Consumer<Founders> next) {
+        hosts.askFounders(next);
     }
 }

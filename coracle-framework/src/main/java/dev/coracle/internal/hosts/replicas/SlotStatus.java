@@ -34,6 +34,11 @@ public final class SlotStatus {
         return reason == null ? state.problem() != null : reason.kind() != StopReason.Kind.REMOVED;
     }
 
+    boolean contradictsLog() {
+        StartedReplica last = state.started();
+        return last != null && last.lifecycle().contradictsLog();
+    }
+
     /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
     public @Nullable String whyStopped() {
         StartedReplica last = state.started();

@@ -3,16 +3,24 @@ package dev.coracle.internal.effects.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.DeletionReport;
 import dev.coracle.EntryInfo;
 import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
+import dev.coracle.effects.GapReport;
 import dev.coracle.effects.Returned;
+import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.ReportCodec;
 import dev.coracle.internal.state.EffectHandler;
 import dev.coracle.internal.state.Sessions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +42,13 @@ class EffectFormatsTest {
             new EffectEntry.Resolve("a", 16),
             new EffectEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
             new EffectEntry.Release(9),
-            new EffectEntry.AcceptGap("b"));
+            new EffectEntry.AcceptGap("b"),
+            new EffectEntry.StartRecording(),
+            new EffectEntry.Digest(3, 9, -7, 2),
+            new EffectEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
+            new EffectEntry.ExpireKeys(8),
+            new EffectEntry.CloseGap("b", ID, new Receipt(ID, 4)),
+            new EffectEntry.CloseGroup(100, 9));
 
     private interface Parser {
         void parse(byte[] bytes) throws IOException, MalformedException;
@@ -64,6 +78,9 @@ class EffectFormatsTest {
         EffectState state = new EffectState();
         state.origin = new Origin(-5, "a/1", true, 9);
         state.received.put(8L, ID);
+        state.digests.start(5);
+        state.digests.add(17);
+        state.digests.endEntry(70);
         state.outboxes.resolve("b", 0);
         state.outboxes.add(Address.ofGroup("b"), new Item(ID, 5, "", MESSAGE));
         state.keys.put(new Item(ID, 5, "k\u00ff", new byte[9]));
@@ -131,5 +148,31 @@ class EffectFormatsTest {
         assertThat(at.apply(10)).isEqualTo(new Sessions.Outcome.Applied(10L));
         assertThat(at.apply(109)).isInstanceOf(Sessions.Outcome.Cached.class);
         assertThat(at.apply(110)).isEqualTo(new Sessions.Outcome.Applied(110L));
+    }
+
+    @Test
+    void damagedReportsAreReadOrRefused() throws MalformedException {
+        List<Gap> gaps = List.of(new Gap("a", "b", ID, EffectId.NONE, "text"));
+        EffectsStatus status = new EffectsStatus(
+                true,
+                true,
+                List.of(new EffectsStatus.Backlog(EffectsStatus.Kind.EVENTS, "t", 1, Duration.ZERO, ID, ID, "")),
+                1,
+                Duration.ZERO,
+                2,
+                3,
+                List.of(),
+                true,
+                true,
+                4,
+                gaps);
+        byte[] deletion = ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
+        assertThat(ReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
+        assertThat(ReportCodec.decodeDeletion("a", new byte[] {1}).unanswered()).containsExactly("a");
+        mutate(deletion, bytes -> ReportCodec.decodeDeletion("a", bytes));
+        mutate(ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"))), ReportCodec::decodeGaps);
+        ByteWriter positions = new ByteWriter();
+        state(0).positions().write(positions);
+        mutate(positions.toByteArray(), bytes -> Positions.read(new ByteReader(bytes)));
     }
 }

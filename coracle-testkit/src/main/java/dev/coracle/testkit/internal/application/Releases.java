@@ -52,6 +52,9 @@ public final class Releases {
      */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 
+    /** The same for {@link EntryInfo#requiredApplicationVersion}. */
+    private final Map<Place, Integer> requiredApplications = new HashMap<>();
+
     private record Place(int request, long index) {}
 
     private boolean newCommands;
@@ -152,6 +155,16 @@ public final class Releases {
      */
     void onApplied(Host host, Numbered<?> command, EntryInfo entry) {
         int level = entry.requiredLevel();
+        int application = entry.requiredApplicationVersion();
+        int firstApplication =
+                requiredApplications.computeIfAbsent(new Place(command.number(), entry.index()), place -> application);
+        if (application != firstApplication || application < neededBy(command) || application > versionOn(host)) {
+            violations.report(
+                    Invariant.VERSIONS_SUFFICE,
+                    host.address() + " runs version " + versionOn(host) + " and requires version " + application
+                            + " at " + entry + ", whose command needs " + neededBy(command)
+                            + "; the first member to apply it required " + firstApplication);
+        }
         int firstSeen = requiredLevels.computeIfAbsent(new Place(command.number(), entry.index()), place -> level);
         if (level != firstSeen || level < levelNeededBy(command)) {
             violations.report(

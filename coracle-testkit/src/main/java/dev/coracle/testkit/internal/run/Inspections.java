@@ -155,13 +155,22 @@ final class Inspections<C, R extends @Nullable Object> {
                             this::checkAnswer);
                 }
             }
-            case 4 ->
-                check(
-                        remotely(
-                                "ClusterClient.members/0",
-                                REPORT_TIMEOUT,
-                                console().get()::members),
-                        members -> members.forEach(this::checkMember));
+            case 4 -> {
+                ClusterClient client = console().get();
+                if (host != 1) {
+                    check(
+                            remotely("ClusterClient.members/0", REPORT_TIMEOUT, client::members),
+                            members -> members.forEach(this::checkMember));
+                } else {
+                    check(
+                            remotely(
+                                    "ClusterClient.require/2",
+                                    REPORT_TIMEOUT,
+                                    () -> client.require(0, Integer.MAX_VALUE)),
+                            none -> require(
+                                    Invariant.VERSIONS_SUFFICE, false, "a version that no member runs is required"));
+                }
+            }
             case 5 -> check(calls.make(process, "Raft.awaitLeader/0", REQUEST, raft::awaitLeader), this::checkMember);
             case 6 -> write(host, index -> readAt(random.nextInt(processes.hosts()), index));
             case 7 -> write(host, index -> awaitAppliedEverywhere(host, index));

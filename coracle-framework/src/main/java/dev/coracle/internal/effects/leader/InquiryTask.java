@@ -1,0 +1,149 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.PendingTimer;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.Address;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.Item;
+import dev.coracle.internal.effects.state.Positions;
+import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.effects.state.TimerNames;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A linearizable question about a group's effects.
+ *
+ * @param name the group that is asked, or a topic
+ * @param id an event, or a number as its index
+ * @param state that of the leader; null in a client
+ */
+public record InquiryTask<T>(
+        Question<T> question,
+        String name,
+        EffectId id,
+        @Nullable EffectState state) implements LeaderTask<T> {
+    static final int MAX_TIMERS = 1000;
+
+    interface Reader<T> {
+        T read(ByteReader in) throws MalformedException;
+    }
+
+    /** @param number stands for it on the wire */
+    record Question<T>(
+            int number,
+            BiFunction<EffectState, InquiryTask<T>, T> answer,
+            BiConsumer<T, ByteWriter> writer,
+            Reader<T> reader) {}
+
+    // A copy has no past messages, also before it has its own identity.
+    private static final Question<Positions> POSITIONS = new Question<>(
+            1,
+            (state, task) ->
+                    state.origin().hasBegunAs(task.name) ? state.positions() : new Positions(0, Map.of(), Map.of()),
+            Positions::write,
+            Positions::read);
+    private static final Question<Receipt> RECEIPT = new Question<>(
+            2,
+            (state, task) -> state.origin().hasBegunAs(task.name) ? state.receiptFor(task.id.index()) : Receipt.NONE,
+            Receipt::write,
+            Receipt::read);
+
+    static final Question<Long> EVENT_COUNT = new Question<>(
+            3,
+            (state, task) -> state.countUpTo(Address.ofTopic(task.name), task.id),
+            (count, out) -> out.int64(count),
+            in -> in.int64("count"));
+    static final Question<List<PendingTimer>> TIMERS =
+            new Question<>(4, InquiryTask::listTimers, InquiryTask::writeTimers, InquiryTask::readTimers);
+
+    public static InquiryTask<Positions> positionsOf(String group) {
+        return new InquiryTask<>(POSITIONS, group, EffectId.NONE, null);
+    }
+
+    static InquiryTask<Receipt> receiptFor(String group, long sender) {
+        return new InquiryTask<>(RECEIPT, group, new EffectId(0, sender, 0), null);
+    }
+
+    public static InquiryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
+        int number = in.int8("question");
+        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS)) {
+            if (known.number == number) {
+                return new InquiryTask<>(known, in.text("name"), Item.readId(in), state);
+            }
+        }
+        throw new MalformedException("question", number + " is not known here, update this node");
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.INQUIRE_EFFECTS;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        Item.writeId(id, out.int8(question.number).text(name));
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<T> reply) {
+        local.withMembership(
+                deadlineNanos,
+                reply,
+                membership -> reply.done(question.answer.apply(Objects.requireNonNull(state), this)));
+    }
+
+    @Override
+    public void writeResult(T result, ByteWriter out) {
+        question.writer.accept(result, out);
+    }
+
+    @Override
+    public T readResult(ByteReader in) throws MalformedException {
+        return question.reader.read(in);
+    }
+
+    private static List<PendingTimer> listTimers(EffectState state, InquiryTask<?> task) {
+        return state.firstTimers((int) Math.max(1, Math.min(task.id.index(), MAX_TIMERS))).stream()
+                .map(timer -> new PendingTimer(
+                        TimerNames.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
+                .toList();
+    }
+
+    private static void writeTimers(List<PendingTimer> timers, ByteWriter out) {
+        out.int32(timers.size());
+        timers.forEach(timer -> Item.writeId(
+                timer.id(), out.text(timer.name()).int64(timer.time().toEpochMilli())));
+    }
+
+    private static List<PendingTimer> readTimers(ByteReader in) throws MalformedException {
+        List<PendingTimer> timers = new ArrayList<>();
+        for (int left = in.count("timers", 1); left > 0; left--) {
+            timers.add(new PendingTimer(in.text("name"), Instant.ofEpochMilli(in.int64("time")), Item.readId(in)));
+        }
+        return timers;
+    }
+}

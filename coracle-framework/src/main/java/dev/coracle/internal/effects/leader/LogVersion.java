@@ -1,0 +1,138 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings the version that the cluster requires into a group's own log, where {@code apply} can depend on it: the application's version on
+ * hosts, and the switch to level 8. Thread-safe, but for {@link #advance}.
+ */
+public final class LogVersion {
+    private final EffectState state;
+    private final Supplier<Version> logged;
+    private final GroupVersions versions;
+    private final VersionGate gate;
+    private final Proposals proposals;
+    private final EffectThread worker;
+    private final Prerequisite upToDate;
+
+    /** The highest version of the application that the log may need. A single member's log has it anyway, and a service has no use for it. */
+    private final int ownApplication;
+
+    /** Whether the founders have proven to be of an earlier release, so that only an operator may require level 8. */
+    private volatile boolean awaitsOperator;
+
+    private volatile boolean advancing;
+
+    /** @param logged what the applied entries require */
+    public LogVersion(
+            EffectState state,
+            Settings<?, ?, ?> settings,
+            Supplier<Version> logged,
+            GroupVersions versions,
+            VersionGate gate,
+            Proposals proposals,
+            RequestTimer timer,
+            EffectThread worker) {
+        this.state = state;
+        this.logged = logged;
+        this.versions = versions;
+        this.gate = gate;
+        this.proposals = proposals;
+        this.worker = worker;
+        ownApplication = settings.group.isEmpty() || settings.service != null ? 0 : settings.applicationVersion;
+        upToDate = new Prerequisite(
+                proposals,
+                timer,
+                "logged the required version",
+                () -> !lacksApplication() && !lacksSwitch(),
+                this::logNext);
+    }
+
+    private boolean lacksApplication() {
+        int known = logged.get().application();
+        return known < ownApplication && known < gate.required().application();
+    }
+
+    private boolean lacksSwitch() {
+        return state.isUsed() && !state.isRecording() && gate.required().covers(Version.RECORDED_EFFECTS);
+    }
+
+    private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
+        if (lacksSwitch()) {
+            proposals.propose(new EffectEntry.StartRecording(), deadlineNanos, reply);
+        } else {
+            proposals.require(logged.get().max(new Version(0, gate.required().application())), deadlineNanos, reply);
+        }
+    }
+
+    /** Runs {@code next} when the log has the version, or fails {@code reply} with a certain outcome. */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        upToDate.await(deadlineNanos, reply, next);
+    }
+
+    /** Tries to require level 8 of a cluster that only this level has founded, and then runs {@code next} in any case. */
+    void raiseIfNew(Runnable next) {
+        if (awaitsOperator || gate.required().covers(Version.RECORDED_EFFECTS)) {
+            next.run();
+            return;
+        }
+        Timing timing = proposals.timing();
+        versions.askFounders(founders -> {
+            awaitsOperator = founders == GroupVersions.Founders.RELEASED;
+            if (founders == GroupVersions.Founders.NEW) {
+                raise(timing.nanoTime() + Math.min(3 * timing.electionNanos(), timing.requestNanos() / 3), next);
+            } else {
+                next.run();
+            }
+        });
+    }
+
+    /** Tries again, since a founder that has answered may not have finished its first start. */
+    private void raise(long deadlineNanos, Runnable next) {
+        long pauseNanos = proposals.timing().tickNanos();
+        gate.pass(
+                Version.RECORDED_EFFECTS,
+                deadlineNanos,
+                Replies.of(none -> {}, failure -> {
+                    if (failure.kind() == Failure.Kind.REFUSED_TRANSFER
+                            && deadlineNanos - proposals.timing().nanoTime() > pauseNanos) {
+                        worker.schedule(() -> raise(deadlineNanos, next), pauseNanos);
+                    } else {
+                        next.run();
+                    }
+                }),
+                next);
+    }
+
+    /** Whether {@link #advance} has something to do. */
+    boolean hasWork() {
+        return !advancing && state.isUsed() && (!upToDate.isDone() || (!state.isRecording() && !awaitsOperator));
+    }
+
+    /** Makes one try without a request, on the leader's worker. */
+    void advance(Runnable again) {
+        if (hasWork()) {
+            advancing = true;
+            Runnable rest = () -> worker.schedule(
+                    () -> {
+                        advancing = false;
+                        again.run();
+                    },
+                    proposals.timing().electionNanos());
+            raiseIfNew(() -> await(
+                    proposals.timing().requestDeadlineNanos(), Replies.of(none -> {}, failure -> rest.run()), rest));
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Holds requests back, in their order, until the leader has logged and applied the entries that must precede them. Thread-safe. */
+final class Prerequisite {
+    /** Logs the next missing entry. */
+    interface Step {
+        void run(long deadlineNanos, Reply<@Nullable Object> reply);
+    }
+
+    private final Proposals proposals;
+    private final RequestTimer timer;
+    private final String subject;
+    private final BooleanSupplier isMet;
+    private final Step step;
+
+    /** The requests that share the round in progress, oldest first. Guarded by itself. */
+    private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
+
+    /** True while {@link #waiting} has requests, or they are being released. */
+    private volatile boolean running;
+
+    /** @param subject what the entries do, such as "begun the group's effects" */
+    Prerequisite(Proposals proposals, RequestTimer timer, String subject, BooleanSupplier isMet, Step step) {
+        this.proposals = proposals;
+        this.timer = timer;
+        this.subject = subject;
+        this.isMet = isMet;
+        this.step = step;
+    }
+
+    /** Whether a request may go on without overtaking one that has waited. */
+    boolean isDone() {
+        return !running && isMet.getAsBoolean();
+    }
+
+    /** Runs {@code next} once the entries are applied, or fails {@code reply} with a certain outcome. */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (isDone()) {
+            next.run();
+            return;
+        }
+        CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
+        var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, next));
+        Failure late = Replies.failure(Failure.Kind.NO_LEADER, "the leader has not " + subject + " in time");
+        long leftNanos = Math.max(0, deadlineNanos - proposals.timing().nanoTime());
+        timer.schedule(
+                () -> outcome.complete(Optional.of(late)),
+                Math.min(leftNanos, 2 * proposals.timing().requestNanos()));
+        boolean first;
+        synchronized (waiting) {
+            waiting.add(outcome);
+            first = !running;
+            running = true;
+        }
+        if (first) {
+            runRound();
+        }
+    }
+
+    /** Catches up first, so that a member whose machine does not fit the log stops before it can propose anything. */
+    private void runRound() {
+        long deadlineNanos = proposals.timing().requestDeadlineNanos();
+        proposals.catchUp(deadlineNanos, goingOn(deadlineNanos));
+    }
+
+    private <T extends @Nullable Object> Reply<T> goingOn(long deadlineNanos) {
+        return Replies.<T>of(
+                done -> {
+                    if (isMet.getAsBoolean()) {
+                        release(Optional.empty());
+                    } else {
+                        step.run(deadlineNanos, this.<@Nullable Object>goingOn(deadlineNanos));
+                    }
+                },
+                failure -> release(Optional.of(certain(failure))));
+    }
+
+    /** The waiting requests were not proposed, whatever became of the entry. */
+    private Failure certain(Failure failure) {
+        return failure.certainty() == Failure.Certainty.UNKNOWN
+                ? new Failure(
+                        Failure.Kind.NO_LEADER,
+                        failure.leader(),
+                        "the leader has not " + subject + ": " + failure.text())
+                : failure;
+    }
+
+    private void release(Optional<Failure> outcome) {
+        while (true) {
+            CompletableFuture<Optional<Failure>> request;
+            synchronized (waiting) {
+                request = waiting.poll();
+                running = request != null;
+            }
+            if (request == null) {
+                return;
+            }
+            request.complete(outcome);
+        }
+    }
+}

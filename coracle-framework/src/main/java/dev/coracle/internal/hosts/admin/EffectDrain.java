@@ -1,0 +1,171 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.DeletionReport;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Lets the effects of groups leave before their deletion. The groups first refuse commands only, so that due timers fire and shards still
+ * take each other's messages. Then they take nothing more, and what stays is what the deletion drops. Used once, on the root group's worker.
+ */
+final class EffectDrain {
+    private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final CatalogueEditor editor;
+    private final LeaderRequests leaders;
+    private final List<GroupRow> groups;
+
+    /** That of the whole deletion. */
+    private final long deadlineNanos;
+
+    private final Map<String, EffectsStatus> statuses = new TreeMap<>();
+    private final Map<String, String> problems = new TreeMap<>();
+
+    /** The groups whose leaders refuse to close them, as those of level 7 do. They are only watched. */
+    private final Set<String> notClosed = new HashSet<>();
+
+    /** Whether effects have left a closed group that still has more. */
+    private boolean flows;
+
+    EffectDrain(CatalogueEditor editor, LeaderRequests leaders, List<GroupRow> groups, long deadlineNanos) {
+        this.editor = editor;
+        this.leaders = leaders;
+        this.groups = groups;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Takes up to half of the time. Fails only if effects are still leaving then, so that a repetition loses none. */
+    void run(Reply<?> reply, Runnable next) {
+        long nowNanos = editor.timing().nanoTime();
+        long waitNanos = Math.min((deadlineNanos - nowNanos) / 2, MAX_WAIT_NANOS);
+        long pauseNanos = editor.timing().tickNanos() / 50;
+        poll(
+                ControlTask.Action.REFUSE_COMMANDS,
+                nowNanos + waitNanos / 3,
+                pauseNanos,
+                () -> poll(ControlTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
+                    if (flows && isWaiting(ControlTask.Action.CLOSE)) {
+                        reply.failed(
+                                Replies.failure(
+                                        Failure.Kind.TIMED_OUT,
+                                        "the group refuses commands, but is not deleted yet, since its events or messages are still leaving. Repeat the request"));
+                    } else {
+                        next.run();
+                    }
+                }));
+    }
+
+    private void poll(ControlTask.Action step, long endNanos, long pauseNanos, Runnable next) {
+        long nowNanos = editor.timing().nanoTime();
+        int watched = notClosed.size();
+        // The last question needs time for its answer too.
+        long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
+        leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
+            if ((isWaiting(step) || notClosed.size() > watched)
+                    && endNanos - editor.timing().nanoTime() > 0) {
+                editor.schedule(
+                        () -> poll(
+                                step,
+                                endNanos,
+                                Math.min(2 * pauseNanos, editor.timing().tickNanos()),
+                                next),
+                        pauseNanos);
+            } else {
+                next.run();
+            }
+        });
+    }
+
+    private LeaderRequests.Request<EffectsStatus> request(GroupRow group, ControlTask.Action step) {
+        String name = group.name();
+        long closedMillis = TimeUnit.NANOSECONDS.toMillis(
+                2 * (deadlineNanos - editor.timing().nanoTime()));
+        ControlTask task =
+                ControlTask.of(notClosed.contains(name) ? ControlTask.Action.STATUS : step, "", closedMillis);
+        return new LeaderRequests.Request<>(
+                group,
+                task,
+                status -> {
+                    EffectsStatus before = statuses.put(name, status);
+                    flows |= task.action() == ControlTask.Action.CLOSE && before != null && hasShrunk(before, status);
+                    if (!notClosed.contains(name) || !status.active()) {
+                        problems.remove(name);
+                    }
+                },
+                failure -> {
+                    statuses.remove(name);
+                    if (failure.kind() == Failure.Kind.REFUSED_CONFIG) {
+                        notClosed.add(name);
+                    }
+                    problems.put(name, "it could not be closed: " + failure.text());
+                });
+    }
+
+    private static boolean hasShrunk(EffectsStatus before, EffectsStatus after) {
+        return after.backlogs().stream()
+                .anyMatch(now -> before.backlogs().stream()
+                        .anyMatch(old -> old.kind() == now.kind()
+                                && old.name().equals(now.name())
+                                && now.oldest().isAfter(old.oldest())));
+    }
+
+    /** Whether anything is pending that can leave without an operator. */
+    private boolean isWaiting(ControlTask.Action step) {
+        boolean isClosed = step == ControlTask.Action.CLOSE;
+        return statuses.values().stream()
+                .anyMatch(status -> (!isClosed && !status.overdue().isZero())
+                        || status.backlogs().stream()
+                                .anyMatch(backlog -> canLeave(backlog, status) && !(isClosed && isInternal(backlog))));
+    }
+
+    private static boolean canLeave(EffectsStatus.Backlog backlog, EffectsStatus status) {
+        return backlog.kind() == EffectsStatus.Kind.EVENTS
+                ? !status.publishersHeld()
+                : !status.copyHeld()
+                        && status.gaps().stream()
+                                .noneMatch(gap -> gap.recipient().equals(backlog.name()));
+    }
+
+    private boolean isInternal(EffectsStatus.Backlog backlog) {
+        return backlog.kind() == EffectsStatus.Kind.MESSAGES && statuses.containsKey(backlog.name());
+    }
+
+    /** Notes the groups that have been replaced since, of which nothing is known. */
+    void compareWith(CatalogueState state) {
+        for (GroupRow group : groups) {
+            GroupRow now = state.group(group.name());
+            if (now != null && now.clusterId() != group.clusterId()) {
+                problems.put(group.name(), "it was restored or recovered during the deletion");
+            }
+        }
+    }
+
+    /** Opens the groups again after the deletion was refused. */
+    void undo(Runnable next) {
+        ControlTask open = ControlTask.of(ControlTask.Action.OPEN, "", 0);
+        leaders.sendAll(
+                groups.stream()
+                        .map(group -> new LeaderRequests.Request<>(group, open, status -> {}, failure -> {}))
+                        .toList(),
+                leaders.partOf(deadlineNanos, 2),
+                next);
+    }
+
+    DeletionReport report(boolean existed) {
+        Map<String, EffectsStatus> dropped = new TreeMap<>(statuses);
+        dropped.values().removeIf(status -> status.backlogs().isEmpty() && status.timers() == 0);
+        return new DeletionReport(existed, dropped, problems);
+    }
+}

@@ -1,0 +1,124 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
+import dev.coracle.effects.GapReport;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.effects.leader.InquiryTask;
+import dev.coracle.internal.effects.state.Positions;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.rpc.Calls;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Finds the gaps in the messages between all groups, with one question to each. A restored sender may have forgotten a recipient, so
+ * it could not ask that one by itself. The answers are of different moments, so each sender then checks its doubtful recipients, and reports
+ * the gaps from then on. Used once, on the root group's worker.
+ */
+final class GapSearch {
+    private final LeaderRequests leaders;
+    private final CatalogueState catalogue;
+    private final Predicate<GroupRow> isRestored;
+    private final Map<String, Positions> positions = new TreeMap<>();
+    private final Set<Gap> gaps =
+            new TreeSet<>(Comparator.comparing(Gap::sender).thenComparing(Gap::recipient));
+    private final Map<String, String> problems = new TreeMap<>();
+
+    GapSearch(LeaderRequests leaders, CatalogueState catalogue, Predicate<GroupRow> isRestored) {
+        this.leaders = leaders;
+        this.catalogue = catalogue;
+        this.isRestored = isRestored;
+    }
+
+    void run(boolean accepts, long deadlineNanos, Consumer<GapReport> next) {
+        Runnable report = () -> next.accept(new GapReport(List.copyOf(gaps), problems));
+        Runnable last = accepts ? () -> leaders.sendAll(acceptances(), deadlineNanos, report) : report;
+        leaders.sendAll(
+                inquiries(),
+                leaders.partOf(deadlineNanos, 2),
+                () -> leaders.sendAll(comparisons(), leaders.partOf(deadlineNanos, accepts ? 2 : 1), last));
+    }
+
+    private List<LeaderRequests.Request<Positions>> inquiries() {
+        if (catalogue.groups().values().stream().noneMatch(isRestored)) {
+            return List.of();
+        }
+        return catalogue.groups().values().stream()
+                .map(row -> request(
+                        row.name(), InquiryTask.positionsOf(row.name()), answer -> positions.put(row.name(), answer)))
+                .toList();
+    }
+
+    private List<LeaderRequests.Request<EffectsStatus>> comparisons() {
+        Map<Long, Set<String>> recipients = new HashMap<>();
+        positions.forEach((group, known) -> known.received()
+                .keySet()
+                .forEach(sender -> recipients
+                        .computeIfAbsent(sender, absent -> new TreeSet<>())
+                        .add(group)));
+        List<LeaderRequests.Request<EffectsStatus>> requests = new ArrayList<>();
+        Consumer<EffectsStatus> collect = status -> gaps.addAll(status.gaps());
+        positions.forEach((sender, known) -> {
+            Set<String> others = new TreeSet<>(known.delivered().keySet());
+            if (isRestored(sender) && !others.isEmpty()) {
+                // The status has the recipients that are gone.
+                requests.add(request(sender, ControlTask.of(ControlTask.Action.STATUS, "", 0), collect));
+            }
+            others.addAll(recipients.getOrDefault(known.identity(), Set.of()));
+            others.stream()
+                    .filter(recipient -> isDoubtful(sender, known, recipient))
+                    .forEach(recipient -> requests.add(
+                            request(sender, ControlTask.of(ControlTask.Action.COMPARE, recipient, 0), collect)));
+        });
+        return requests;
+    }
+
+    private boolean isDoubtful(String sender, Positions sent, String recipient) {
+        Positions other = positions.get(recipient);
+        return other != null
+                && (isRestored(sender) || isRestored(recipient))
+                && !sent.delivered()
+                        .getOrDefault(recipient, EffectId.NONE)
+                        .equals(other.received().getOrDefault(sent.identity(), EffectId.NONE));
+    }
+
+    private boolean isRestored(String group) {
+        return isRestored.test(catalogue.require(group));
+    }
+
+    /** Only the accepted gaps stay in the report. */
+    private List<LeaderRequests.Request<EffectsStatus>> acceptances() {
+        List<Gap> found = List.copyOf(gaps);
+        gaps.clear();
+        return found.stream()
+                .map(gap -> request(
+                        gap.sender(),
+                        ControlTask.of(ControlTask.Action.ACCEPT_GAP, gap.recipient(), 0),
+                        status -> gaps.add(gap)))
+                .toList();
+    }
+
+    private <T> LeaderRequests.Request<T> request(String group, LeaderTask<T> task, Consumer<T> onAnswer) {
+        return new LeaderRequests.Request<>(
+                catalogue.require(group),
+                task,
+                onAnswer,
+                failure -> problems.put(
+                        group,
+                        Calls.isUnknownKind(task.kind(), failure.text())
+                                ? "its leader is older than level 8"
+                                : failure.text()));
+    }
+}

@@ -1,0 +1,86 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Sends tasks from this host to the leaders of many groups, a few at a time. Confined to the root group's worker. */
+record LeaderRequests(CatalogueEditor editor, Function<GroupRow, @Nullable Route> routes) {
+    private static final int MAX_OPEN = 64;
+
+    /** A group without a leader must leave the others their time. */
+    private static final int MAX_ELECTION_TIMEOUTS = 5;
+
+    /** One task, and who gets its outcome on the worker. */
+    record Request<T>(GroupRow group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
+
+    /** Runs {@code next} when all have ended, which they do by the deadline. */
+    <T> void sendAll(List<Request<T>> requests, long deadlineNanos, Runnable next) {
+        Iterator<Request<T>> waiting = requests.iterator();
+        int chains = Math.max(1, Math.min(MAX_OPEN, requests.size()));
+        AtomicInteger open = new AtomicInteger(chains);
+        for (int i = 0; i < chains; i++) {
+            sendNext(waiting, deadlineNanos, () -> {
+                if (open.decrementAndGet() == 0) {
+                    next.run();
+                }
+            });
+        }
+    }
+
+    private <T> void sendNext(Iterator<Request<T>> waiting, long deadlineNanos, Runnable end) {
+        if (!waiting.hasNext()) {
+            end.run();
+            return;
+        }
+        Request<T> request = waiting.next();
+        Consumer<Runnable> onWorker = outcome -> editor.schedule(
+                () -> {
+                    outcome.run();
+                    sendNext(waiting, deadlineNanos, end);
+                },
+                0);
+        Reply<T> reply = Replies.of(
+                answer -> onWorker.accept(() -> request.onAnswer.accept(answer)),
+                failure -> onWorker.accept(() -> request.onFailure.accept(failure)));
+        long nowNanos = editor.timing().nanoTime();
+        send(
+                request,
+                nowNanos
+                        + Math.min(
+                                deadlineNanos - nowNanos,
+                                MAX_ELECTION_TIMEOUTS * editor.timing().electionNanos()),
+                reply);
+    }
+
+    private <T> void send(Request<T> request, long deadlineNanos, Reply<T> reply) {
+        Route route = routes.apply(request.group);
+        if (route != null) {
+            new Attempt<>(route, request.task, deadlineNanos, reply).begin();
+        } else if (editor.state().group(request.group.name()) != null
+                && deadlineNanos - editor.timing().nanoTime() > 0) {
+            // The host has not acted on the group's creation yet.
+            editor.schedule(
+                    () -> send(request, deadlineNanos, reply), editor.timing().tickNanos() / 10);
+        } else {
+            reply.failed(Replies.failure(Failure.Kind.NO_LEADER, "the group has been deleted"));
+        }
+    }
+
+    /** The time at which a part of what is left until a deadline has passed. */
+    long partOf(long deadlineNanos, int divisor) {
+        long nowNanos = editor.timing().nanoTime();
+        return nowNanos + (deadlineNanos - nowNanos) / divisor;
+    }
+}

@@ -1,0 +1,255 @@
+package dev.coracle;
+
+import static dev.coracle.Cluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.PendingTimer;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Effects through restores and deletions, in a cluster of an earlier release and in a new one. */
+@Timeout(120)
+@Tag("slow")
+@ParameterizedClass
+@ValueSource(ints = {7, 8})
+class EffectsInOperationsTest {
+    private final int level;
+    private final Set<String> published = ConcurrentHashMap.newKeySet();
+    private volatile CompletableFuture<?> database = CompletableFuture.completedFuture(true);
+    private Hosts hosts;
+    private HostClient client;
+
+    EffectsInOperationsTest(int level) {
+        this.level = level;
+    }
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        hosts = new Hosts(directory);
+        if (level == 7) {
+            try (InputStream backup = getClass().getResourceAsStream("/effects-2/backup")) {
+                StoppedHost.restore(hosts.directory(1), StoppedHost.Source.host(backup));
+            }
+        }
+        hosts.start(
+                1,
+                hosts.alone(1)
+                        .clusterName("fixture")
+                        .type(Scripted.TYPE)
+                        .publisher(
+                                Scripted.NEWS,
+                                events -> database.thenRun(() ->
+                                        events.forEach(event -> published.add(event.group() + " " + event.value())))));
+        client = open(1, Hosts.PATIENCE);
+        create("buyer", "shop");
+    }
+
+    private HostClient open(int host, Duration timeout) {
+        return HostClient.builder()
+                .addresses(hosts.address(host))
+                .requestTimeout(timeout)
+                .open();
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        hosts.close();
+    }
+
+    private void create(String... groups) {
+        Stream.of(groups).forEach(group -> client.create(group, Scripted.TYPE).join());
+    }
+
+    private void propose(String group, String command) {
+        client.client(group, Scripted.TYPE).propose(command).join();
+    }
+
+    private long count(String group, String prefix) {
+        return client.client(group, Scripted.TYPE).query(prefix).join();
+    }
+
+    private EffectsStatus status(String group) {
+        return client.effects(group).status().join();
+    }
+
+    private void pay(String from, String to) {
+        propose(from, "send " + to + " - paid");
+        until("the payment", () -> status(from).backlogs().isEmpty());
+    }
+
+    private Supplier<GroupRestore> backup() throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        client.backup(out);
+        return () -> GroupRestore.ofHosts(new ByteArrayInputStream(out.toByteArray()));
+    }
+
+    @Test
+    void onlyAnOperatorSwitchesAnExistingCluster() {
+        pay("buyer", "shop");
+        assertThat(status("buyer").recorded()).isEqualTo(level == 8);
+        client.require(8, 0).join();
+        pay("buyer", "shop");
+        assertThat(status("buyer").recorded()).isTrue();
+        assertThat(count("shop", "paid")).isEqualTo(2);
+    }
+
+    @Test
+    void aCopyHoldsAllItsEffectsUntilItsRelease() throws IOException {
+        database = new CompletableFuture<>();
+        propose("buyer", "emit old");
+        client.restore(backup().get().only("buyer").as("copy"));
+        database.complete(null);
+        propose("copy", "send shop - direct;after rent 0 send shop - rent");
+        pay("buyer", "shop");
+        assertThat(status("copy").copyHeld()).isTrue();
+        assertThat(status("copy").backlogs())
+                .hasSize(2)
+                .allMatch(backlog -> backlog.problem().contains("is a copy"));
+        assertThat(client.effects("copy").timers(5).join())
+                .extracting(PendingTimer::name)
+                .containsExactly("rent");
+        assertThat(client.effects("copy")
+                        .countEvents("news", status("copy").backlogs().get(0).newest())
+                        .join())
+                .isEqualTo(1);
+        assertThat(count("shop", "")).isEqualTo(1);
+
+        client.effects("copy").releasePublishers().join();
+        until("all effects", () -> count("shop", "") == 3 && published.contains("copy old"));
+    }
+
+    @Test
+    void aReplacedSenderDoesNotReachTheRestoredRecipient() throws IOException {
+        pay("buyer", "shop");
+        var backup = backup();
+        var unused = client.client("shop", Scripted.TYPE).propose("crash");
+        Hosts.awaitStop(hosts.get(1), "shop");
+        propose("buyer", "send shop - late");
+        client.restore(backup.get().only("buyer", "shop").replacing());
+        pay("buyer", "shop");
+        assertThat(count("shop", "late")).isZero();
+        assertThat(client.gaps().join().gaps()).isEmpty();
+    }
+
+    @Test
+    void allGapsAreReportedWithoutAMessageAndAcceptedAtOnce() throws IOException {
+        create("supplier", "stranger");
+        pay("buyer", "shop");
+        pay("shop", "supplier");
+        var backup = backup();
+        pay("buyer", "shop");
+        pay("shop", "supplier");
+        pay("shop", "stranger");
+        client.restore(backup.get().only("shop").replacing());
+
+        until(
+                "the warning",
+                () -> hosts.get(1)
+                        .status("buyer")
+                        .orElseThrow()
+                        .warnings()
+                        .toString()
+                        .contains("have a gap"));
+        assertThat(client.gaps().join().gaps())
+                .extracting(gap -> gap.sender() + ">" + gap.recipient())
+                .containsExactly("buyer>shop", "shop>stranger", "shop>supplier");
+        if (level == 7) {
+            propose("shop", "send stranger - waits");
+        }
+        assertThat(client.acceptGaps().join().gaps()).hasSize(3);
+        assertThat(client.gaps().join().gaps()).isEmpty();
+        pay("buyer", "shop");
+        pay("shop", "supplier");
+        pay("shop", "stranger");
+        assertThat(List.of(count("shop", "paid"), count("supplier", "paid"), count("stranger", "paid")))
+                .containsExactly(2L, 3L, 2L);
+    }
+
+    @Test
+    void messagesFlowInHostsThatWereFoundedAgainFromTheSameList() throws Exception {
+        pay("buyer", "shop");
+        var backup = backup();
+        for (int life = 2; life <= 3; life++) {
+            client.close();
+            hosts.close();
+            hosts.start(
+                    2,
+                    hosts.alone(2)
+                            .dataDirectory(hosts.directory(life))
+                            .members(List.of(Member.voter(1, hosts.address(2))))
+                            .type(Scripted.TYPE));
+            client = open(2, Hosts.PATIENCE);
+            if (life == 2) {
+                create("earlier");
+            }
+            client.restore(backup.get().only("buyer", "shop"));
+            pay("buyer", "shop");
+            assertThat(count("shop", "paid")).isEqualTo(life);
+            backup = backup();
+        }
+    }
+
+    @Test
+    void aDeletionRefusesCommandsAndLetsTheEffectsLeave() {
+        database = new CompletableFuture<>();
+        propose("buyer", "emit last;send shop - paid");
+        CompletableFuture<DeletionReport> deletion = client.deleteAndReport("buyer");
+        until(
+                "the refusal",
+                () -> client.client("buyer", Scripted.TYPE)
+                        .propose("plain")
+                        .handle((result, failure) -> String.valueOf(failure))
+                        .join()
+                        .contains("is being deleted"));
+        database.complete(null);
+        assertThat(deletion.join().lines()).isEmpty();
+        assertThat(published).contains("buyer last");
+        assertThat(count("shop", "paid")).isEqualTo(1);
+    }
+
+    @Test
+    void aDeletionSaysWhatCannotLeave() throws IOException {
+        propose("buyer", "other stuck;after t 9000000 never");
+        client.restore(backup().get().only("buyer").replacing());
+        assertThat(client.deleteAndReport("buyer").join().lines().toString())
+                .contains("dropped events of other: 1", "dropped timers: 1");
+
+        var unused = client.client("shop", Scripted.TYPE).propose("crash");
+        Hosts.awaitStop(hosts.get(1), "shop");
+        assertThat(client.deleteAndReport("shop").join().unanswered()).containsExactly("shop");
+    }
+
+    @Test
+    void aReturnForADeletedSenderDoesNotReachItsSuccessor() throws IOException {
+        // A copy holds the return for as long as the test needs.
+        propose("shop", "plain");
+        client.restore(backup().get().only("shop").as("slow"));
+        propose("buyer", "send slow - refuse");
+        until("the return", () -> !status("slow").backlogs().isEmpty());
+        client.delete("buyer").join();
+        create("buyer");
+        client.effects("slow").releasePublishers().join();
+        until("the return is gone", () -> status("slow").backlogs().isEmpty());
+        assertThat(count("buyer", "returned")).isZero();
+    }
+}
