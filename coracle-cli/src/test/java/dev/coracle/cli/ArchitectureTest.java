@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -147,7 +148,10 @@ class ArchitectureTest {
 
     @Test
     void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
-        String docs = Files.readString(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md"));
+        String docs = Files.readAllLines(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md")).stream()
+                .filter(line -> line.startsWith("| `"))
+                .map(row -> row.substring(0, row.indexOf(" |")))
+                .collect(Collectors.joining());
         for (PackageOrder order : List.of(
                 PackageOrder.ofNode(ROOT),
                 PackageOrder.ofFramework(ROOT),
@@ -159,7 +163,7 @@ class ArchitectureTest {
                     .hasSameElementsAs(order.packages());
             assertThat(docs)
                     .containsSubsequence(order.packages().stream()
-                            .map(name -> "| `" + name + "` |")
+                            .map(name -> "`" + name + "`")
                             .toList());
         }
     }
