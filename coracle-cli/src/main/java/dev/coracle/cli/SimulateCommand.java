@@ -17,6 +17,10 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -77,6 +81,12 @@ final class SimulateCommand implements Callable<Integer> {
     private Integer minutes;
 
     @Option(
+            names = "--jobs",
+            paramLabel = "N",
+            description = "How many seeds run at a time, each on a thread. Default: ${DEFAULT-VALUE}.")
+    private int jobs = 1;
+
+    @Option(
             names = "--nodes",
             paramLabel = "K",
             description = "How many members at first, 1 to 9. Default: the seed decides.")
@@ -114,13 +124,17 @@ final class SimulateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
+    // Guarded by this while the seeds run.
     private final Totals totals = new Totals();
     private long failed;
+    private long toldNanos;
 
     @Override
     public Integer call() {
         require(count == null || count > 0, "--seeds: " + count + " must be greater than 0");
         require(minutes == null || minutes > 0, "--minutes: " + minutes + " must be greater than 0");
+        require(jobs >= 1 && jobs <= 256, "--jobs: " + jobs + " must be from 1 to 256");
+        require(jobs == 1 || !trace, "--jobs: must be 1 with --trace, whose lines name no seed");
         require(nodes >= 0 && nodes <= 9, "--nodes: " + nodes + " must be from 1 to 9");
         require(!store || !disk, "--disk: must not be given with --store, whose state is on the heap");
         require(!pods || !(store || disk), "--pods: must not be given with --store or --disk");
@@ -188,24 +202,43 @@ final class SimulateCommand implements Callable<Integer> {
         long limit = count != null ? count : minutes == null ? 20 : Long.MAX_VALUE;
         long endNanos =
                 minutes == null ? Long.MAX_VALUE : Duration.ofMinutes(minutes).toNanos();
-        long told = begin;
-        for (long i = 0; i < limit && System.nanoTime() - begin < endNanos; i++) {
-            long seed = first + i;
-            try {
-                totals.add(simulation.run(seed));
-            } catch (Violation broken) {
-                failed++;
-                tell(simulation, seed, broken, out);
+        toldNanos = begin;
+        AtomicLong next = new AtomicLong();
+        AtomicBoolean broken = new AtomicBoolean();
+        Runnable job = () -> {
+            for (long i = next.getAndIncrement();
+                    i < limit && !broken.get() && System.nanoTime() - begin < endNanos;
+                    i = next.getAndIncrement()) {
+                runSeed(simulation, first + i, out);
             }
-            if (System.nanoTime() - told > PROGRESS_NANOS) {
-                told = System.nanoTime();
-                out.printf("%,d seeds, %,d failed, %,d events%n", i + 1, failed, totals.events);
-            }
-        }
+        };
+        CompletableFuture.allOf(IntStream.range(0, jobs)
+                        .mapToObj(number -> CompletableFuture.runAsync(
+                                        job, task -> new Thread(task, "seeds-" + number).start())
+                                .whenComplete((done, error) -> broken.compareAndSet(false, error != null)))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
         totals.realNanos = System.nanoTime() - begin;
     }
 
-    private void tell(Simulation<?, ?, ?> simulation, long seed, Violation broken, PrintWriter out) {
+    private void runSeed(Simulation<?, ?, ?> simulation, long seed, PrintWriter out) {
+        try {
+            count(simulation.run(seed), out);
+        } catch (Violation broken) {
+            tell(simulation, seed, broken, out);
+        }
+    }
+
+    private synchronized void count(SeedReport report, PrintWriter out) {
+        totals.add(report);
+        if (System.nanoTime() - toldNanos > PROGRESS_NANOS) {
+            toldNanos = System.nanoTime();
+            out.printf("%,d seeds, %,d failed, %,d events%n", totals.seeds + failed, failed, totals.events);
+        }
+    }
+
+    private synchronized void tell(Simulation<?, ?, ?> simulation, long seed, Violation broken, PrintWriter out) {
+        failed++;
         out.println(broken.getMessage());
         broken.picture().ifPresent(html -> {
             Path file = Path.of("coracle-history-" + seed + ".html").toAbsolutePath();

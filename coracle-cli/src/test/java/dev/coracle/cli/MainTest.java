@@ -10,6 +10,8 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,5 +101,25 @@ class MainTest {
         } finally {
             System.setOut(standardOutput);
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void jobsRunTheSameSeeds() {
+        assertThat(run("simulate", "--pods", "--seeds", "3")).isZero();
+        List<String> alone = totals();
+        assertThat(run("simulate", "--pods", "--seeds", "3", "--jobs", "2")).isZero();
+        assertThat(totals()).isEqualTo(alone).contains("3 passed, 0 failed");
+        assertThat(run("simulate", "--jobs", "0")).isEqualTo(2);
+    }
+
+    /** Takes the lines of the output that do not depend on the machine's speed. */
+    private List<String> totals() {
+        List<String> lines = out.toString()
+                .lines()
+                .filter(line -> !line.contains("a second") && !line.endsWith(" events"))
+                .toList();
+        out.getBuffer().setLength(0);
+        return lines;
     }
 }
