@@ -16,9 +16,7 @@ final class RaftifyProgram {
 
     private RaftifyProgram() {}
 
-    /**
-     * The program, built if it was not before; null where that cannot be done, which is said on the standard output.
-     */
+    /** The program, built if it was not before. Null, with a line that says so, only if the tools are missing. */
     static @Nullable Path build() throws IOException, InterruptedException {
         String cargo = find("cargo");
         if (cargo == null) {
@@ -37,21 +35,21 @@ final class RaftifyProgram {
         Process process = builder.start();
         try {
             if (!process.waitFor(BUILD_MINUTES, TimeUnit.MINUTES)) {
-                return missing("cargo was not done within " + BUILD_MINUTES + " minutes, see " + output);
+                throw new AssertionError("cargo was not done within " + BUILD_MINUTES + " minutes, see " + output);
             }
         } finally {
             process.destroyForcibly();
         }
         if (process.exitValue() != 0) {
             List<String> lines = Files.readAllLines(output);
-            return missing("cargo failed with " + process.exitValue() + ":\n"
+            throw new AssertionError("cargo failed with " + process.exitValue() + ":\n"
                     + String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size())));
         }
         return TARGET.resolve("debug/raftify-memstore");
     }
 
     private static @Nullable Path missing(String why) {
-        System.out.println("NOT TESTED WITH RUST NODES: " + why);
+        System.out.println("SKIPPED, NOT TESTED WITH RUST NODES: " + why);
         return null;
     }
 
