@@ -86,6 +86,8 @@
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <!-- The JVMs of the tests live for seconds, in which a simple collector and a simple compiler cost least. -->
     <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</coracle.test.jvm>
+    <!-- The same for the long tests. Modules whose tests compute for minutes choose the optimizing compiler. -->
+    <coracle.test.jvm.long>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</coracle.test.jvm.long>
     <!-- More options for them; empty unless a profile below sets it. -->
     <coracle.test.jvm.options/>
     <!-- How many JVMs run the test classes of a module. Three modules are built at a time, and each JVM costs seconds of warm-up. -->
@@ -97,6 +99,8 @@
     <!-- The tags of the tests to run and to leave out. The profiles `full`, `long` and `background` choose others. -->
     <coracle.test.groups/>
     <coracle.test.excluded.groups>slow,long</coracle.test.excluded.groups>
+    <!-- The tags for the profile `second-jdk`. A module whose tests all depend on the JDK leaves this empty. -->
+    <coracle.test.groups.jdk>slow | jdk</coracle.test.groups.jdk>
     <!-- Whether tests repeat themselves with many seeds, or with a few. -->
     <coracle.full>false</coracle.full>
     <!-- Whether a test class fails if it leaves a buffer of Netty unreleased. -->
@@ -366,6 +370,14 @@
       </properties>
     </profile>
 
+    <!-- With `full`: leaves out the quick tests that need not run again after `mvn verify` on another JDK. -->
+    <profile>
+      <id>second-jdk</id>
+      <properties>
+        <coracle.test.groups>${coracle.test.groups.jdk}</coracle.test.groups>
+      </properties>
+    </profile>
+
     <!-- Tests that are named by -Dtest run whatever their tags are, and print to the console. -->
     <profile>
       <id>named-tests</id>
@@ -384,7 +396,7 @@
         <coracle.test.groups>long</coracle.test.groups>
         <!-- Those that compute use the whole machine. -->
         <coracle.test.forks.alone>1</coracle.test.forks.alone>
-        <coracle.test.jvm>-XX:+UseSerialGC</coracle.test.jvm>
+        <coracle.test.jvm>${coracle.test.jvm.long}</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
     </profile>

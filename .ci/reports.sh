@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # A part of .ci/run: runs steps, and counts and reports their results.
 
-passed=0 failed=0 skipped=0 broken=() times=() failed_outputs=()
+passed=0 failed=0 skipped=0 broken=() times=() failed_outputs=() skipped_classes=()
 
 # Adds up what surefire reported below $1, and takes the reports away so that no run counts another's.
 count_tests() {
-    local report tests failures ignored
+    local report tests failures ignored class
+    print_slowest "$1"
     while IFS= read -r -d '' report; do
         grep -aq '</testsuite>\|<testsuite .*/>' "$report" || { echo "unreadable report $report" >&2; return 1; }
         # The totals in a report's head leave out the tests of a parameterized class.
@@ -20,12 +21,26 @@ count_tests() {
         if ((failures > 0)); then
             mapfile -t -O "${#broken[@]}" broken < <(failed_tests "$report")
         fi
+        if ((ignored > 0)); then
+            class=${report##*/TEST-}
+            skipped_classes+=("${class%.xml}: $ignored of $tests")
+        fi
         rm "$report"
     done < <(find "$1" -path '*/target/surefire-reports/TEST-*.xml' -print0)
-    # What has not run, and planted bugs that were not where known-finds.txt says, which costs time.
+    # What has not run, and planted bugs that were not where known-finds.txt says.
     find "$1" -path '*/target/surefire-reports/*-output.txt' \
         -exec grep -ahE '^([A-Za-z ]+:? )?(skipped|SKIPPED)[:,] |finds.write would remember' {} + | sort -u || true
     find "$1" -path '*/target/surefire-reports/*-output.txt' -delete
+}
+
+print_slowest() {
+    find "$1" -path '*/target/surefire-reports/TEST-*.xml' -exec grep -ah -m 1 '^<testsuite ' {} + |
+        sed -E 's/.* name="([^"]*)" time="([0-9,]*).*/\2 s: \1/' | tr -d , | sort -rn | sed -n '1,20s/^/slowest: /p'
+}
+
+# The seconds for which the machine's processors have worked, apart from jobs of a low priority. 0 without Linux.
+processor_seconds() {
+    awk -v ticks="$(getconf CLK_TCK)" '{ print int(($2 + $4 + $7 + $8) / ticks); exit }' /proc/stat 2>/dev/null || echo 0
 }
 
 # The names and messages of a report's tests that failed, or could not run.
@@ -40,11 +55,12 @@ failed_tests() {
         /<(failure|error)[ >\/]/ { print class "." name ": " substr($2, 1, 600) }' "$1" | sort -u
 }
 
-# Runs "${@:3}" under the title $1, and copies its output to the file $2. The header begins on a new line, since Maven may leave
-# colour codes without one. A failure is remembered, and does not keep later steps from running.
+# Runs "${@:4}" under the title $1 with a budget of $2 seconds, and copies its output to the file $3. The header begins on a new line,
+# since Maven may leave colour codes without one. A failure is remembered, and does not keep later steps from running.
 step() {
-    local title=$1 output=$2 start=$SECONDS status=0 pipe copier
-    shift 2
+    local title=$1 budget=$2 output=$3 start=$SECONDS status=0 pipe copier processor
+    shift 3
+    processor=$(processor_seconds)
     printf '\n== %s\n' "$title" | tee "$output"
     exec {pipe}> >(tee -a "$output")
     copier=$!
@@ -52,7 +68,8 @@ step() {
     exec {pipe}>&-
     # A process that the step has left behind may keep the pipe open.
     timeout 5 tail --pid="$copier" -s 0.05 -f /dev/null || true
-    times+=("$((SECONDS - start)) s: $title")
+    times+=("$((SECONDS - start)) s, processors $(($(processor_seconds) - processor)) s: $title")
+    ((SECONDS - start <= budget)) || times[-1]+="; WARNING: its budget is $budget s"
     if [[ $status != 0 ]]; then
         broken+=("$title")
         failed_outputs+=("$output")
@@ -72,6 +89,9 @@ repeat_failure() {
 # Prints the times, the failures and the sum, and fails if anything has.
 summarize() {
     local output
+    if ((${#skipped_classes[@]} > 0)); then
+        printf '== skipped: %s\n' "${skipped_classes[@]}"
+    fi
     printf '== %s\n' "${times[@]}" "$SECONDS s in all"
     for output in "${failed_outputs[@]}"; do
         repeat_failure "$output"

@@ -61,3 +61,15 @@ find_tools() {
     has "${tools[@]}" || try_to_install strace e2fsprogs mount util-linux iproute2 perl-base
     has "${tools[@]}" || echo ".ci/run: some of ${tools[*]} are missing, and with them some faults of torture"
 }
+
+# Builds the Go and the Rust members into the caches that their tests use. Fails if one whose tools are there cannot be built.
+build_peers() {
+    find_tools
+    if has_go; then
+        GO111MODULE=off GOPATH=/usr/share/gocode /usr/lib/go-1.19/bin/go build -o /dev/null go.etcd.io/etcd/contrib/raftexample ||
+            return 1
+    fi
+    if has protoc cargo; then
+        (cd coracle-server/src/test/rust/raftify-memstore && PATH=$PATH:~/.cargo/bin timeout 1200 cargo build --quiet --locked)
+    fi
+}

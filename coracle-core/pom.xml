@@ -11,6 +11,7 @@
   <description>Raft as a pure state machine: no clock, no thread, no file, no socket.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
+    <coracle.test.jvm.long>-XX:+UseSerialGC</coracle.test.jvm.long>
   </properties>
   <dependencies>
     <!-- Annotations only. Nothing is needed at run time, but a module that requires one of ours is not compiled without. -->

@@ -12,6 +12,7 @@
   <properties>
     <!-- 90 MB with the native code for every platform. -->
     <rocksdb.version>11.8.1</rocksdb.version>
+    <coracle.test.groups.jdk/>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>

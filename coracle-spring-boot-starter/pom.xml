@@ -17,6 +17,7 @@
     <spring-7.version>7.1.0</spring-7.version>
     <spring-integration-7.version>7.2.0</spring-integration-7.version>
     <shedlock-7.version>7.2.1</shedlock-7.version>
+    <coracle.test.groups.jdk/>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>

@@ -9,6 +9,9 @@
   <artifactId>coracle-testkit</artifactId>
   <name>Coracle testkit</name>
   <description>Whole clusters in simulated time under every fault, and a checker of what their clients saw.</description>
+  <properties>
+    <coracle.test.jvm.long>-XX:+UseSerialGC</coracle.test.jvm.long>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId></dependency>

@@ -12,6 +12,7 @@
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
     <coracle.leaks>true</coracle.leaks>
+    <coracle.test.groups.jdk/>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>

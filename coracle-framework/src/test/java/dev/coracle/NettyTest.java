@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Netty as applications have it that embed a member. The build runs this class twice: with the Netty that comes with
  * this module, and with the older line that many applications bring.
  */
+@Tag("jdk")
 class NettyTest {
     private static final String VERSION = ".version";
 

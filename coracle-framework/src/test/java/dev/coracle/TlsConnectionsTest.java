@@ -52,6 +52,7 @@ import org.slf4j.LoggerFactory;
 
 /** Who gets and keeps a connection to a member, and what both ends report otherwise. */
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("jdk")
 class TlsConnectionsTest {
     private static final String REQUEST_FRAME = "Coracle\2\0\0\0\0\4\12\2\10\177";
 

@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
 /** Each form of key serves a member, and lets a client and the command line talk to it. */
 @Tag("slow")
 @Timeout(120)
+@Tag("jdk")
 class KeyFormsTest {
     private static final Path FIXTURES = Path.of("../coracle-framework/src/test/resources/tls");
 

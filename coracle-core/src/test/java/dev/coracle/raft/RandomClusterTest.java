@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@code -Dcoracle.hashes.write=FILE} writes down the hash of each schedule, and {@code -Dcoracle.hashes.compare=FILE}
  * compares with what was written, perhaps on another JVM.
  */
+@Tag("jdk")
 class RandomClusterTest {
     private static final int SEEDS = 400;
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@code -Dcoracle.hashes.write=FILE} writes the hashes of the runs to {@code FILE.simulation}.
  * {@code -Dcoracle.hashes.compare=FILE} compares them with such a file, which another JVM may have written.
  */
+@Tag("jdk")
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
     private static final boolean COMPARES = System.getProperty("coracle.hashes.compare") != null;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A few worlds with a store; {@code ./coracle simulate --store} runs any others. */
+@Tag("jdk")
 class StoreSimulationTest {
     private static final int SEEDS = SeedRange.FULL ? 8 : 2;
 

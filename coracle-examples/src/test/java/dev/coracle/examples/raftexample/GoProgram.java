@@ -15,10 +15,15 @@ final class GoProgram {
     private static final Path SOURCES = Path.of("/usr/share/gocode");
     private static final String PACKAGE = "go.etcd.io/etcd/contrib/raftexample";
 
+    private static Path built;
+
     private GoProgram() {}
 
-    /** The program, built at the first call of a build; its cache stays in {@code target} as well. */
+    /** The program, built at the first call. Its cache is in GOCACHE, or else in {@code target}. */
     static synchronized Path binary() throws IOException, InterruptedException {
+        if (built != null) {
+            return built;
+        }
         if (!Files.isExecutable(GO) || !Files.isDirectory(SOURCES.resolve("src").resolve(PACKAGE))) {
             String skipped = "SKIPPED, NOT TESTED: mixed clusters with Go's raftexample. They need " + GO + " and "
                     + SOURCES.resolve("src").resolve(PACKAGE)
@@ -35,7 +40,7 @@ final class GoProgram {
                 .redirectOutput(log.toFile());
         builder.environment().put("GO111MODULE", "off");
         builder.environment().put("GOPATH", SOURCES.toString());
-        builder.environment().put("GOCACHE", directory.resolve("cache").toString());
+        builder.environment().putIfAbsent("GOCACHE", directory.resolve("cache").toString());
         Process build = builder.start();
         try {
             if (!build.waitFor(5, TimeUnit.MINUTES) || build.exitValue() != 0) {
@@ -44,6 +49,7 @@ final class GoProgram {
         } finally {
             build.destroyForcibly();
         }
+        built = binary;
         return binary;
     }
 }

@@ -237,10 +237,10 @@ final class MixedCluster implements AutoCloseable {
                 batch.size(), through, reader, (System.nanoTime() - began) / 1_000_000);
     }
 
-    /** The same some thousand times, each key twice: so that to write each once more takes half as many. */
+    /** The same some thousand times, each key ten times, so that few are left to write once more. */
     void writeMany(Member through, Member reader, int count) throws Exception {
-        for (int i = 0; i < 2; i++) {
-            write(through, reader, 0, count / 2);
+        for (int i = 0; i < 10; i++) {
+            write(through, reader, 0, count / 10);
         }
     }
 

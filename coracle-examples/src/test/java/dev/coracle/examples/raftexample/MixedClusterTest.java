@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.server.testing.Ports;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * Our raftexample and Go's in one cluster: real processes on real directories.
@@ -22,9 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
  * directories. For the same reason it dies of its next snapshot, 10,000 entries later; no test writes so many to one.
  */
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 class MixedClusterTest {
-    /** How many writes go through each member in turn; a follower misses three times as many. */
-    private static final int WRITES = Integer.getInteger("coracle.interop.writes", 10_000);
+    /** Both programs take a snapshot after 10,000 entries, and keep 10,000 before it. So it takes two to drop what a follower misses. */
+    private static final int MISSED_WRITES = Integer.getInteger("coracle.interop.writes", 21_000);
+
+    private static final Semaphore CLUSTERS = new Semaphore(2);
 
     @TempDir
     private Path directory;
@@ -46,6 +52,7 @@ class MixedClusterTest {
     }
 
     private void play(int size, Scenario scenario) throws Exception {
+        CLUSTERS.acquire();
         try (MixedCluster cluster = new MixedCluster(directory, logs, size)) {
             try {
                 scenario.play(cluster);
@@ -53,6 +60,8 @@ class MixedClusterTest {
                 cluster.printOutputs();
                 throw failure;
             }
+        } finally {
+            CLUSTERS.release();
         }
     }
 
@@ -222,16 +231,12 @@ class MixedClusterTest {
             cluster.start(2, GO);
             cluster.start(3, GO);
             cluster.awaitLeader();
-            for (long id = 1; id <= 3; id++) {
-                cluster.writeMany(cluster.member(id), java, WRITES);
-            }
+            cluster.writeOne(java, java);
 
             // From Go: of the three only Go nodes are left, which were never restarted and answer.
             cluster.moveLeadershipTo(3);
             java.kill();
-            cluster.writeMany(cluster.member(3), cluster.member(3), WRITES);
-            cluster.writeMany(cluster.member(3), cluster.member(3), WRITES);
-            cluster.writeMany(cluster.member(3), cluster.member(3), WRITES);
+            cluster.writeMany(cluster.member(3), cluster.member(3), MISSED_WRITES);
             cluster.start(1, JAVA);
             cluster.awaitCaughtUp(java, cluster.member(3));
             cluster.await(
@@ -242,9 +247,7 @@ class MixedClusterTest {
             Member go = cluster.member(2);
             cluster.moveLeadershipTo(1);
             go.kill();
-            cluster.writeMany(java, java, WRITES);
-            cluster.writeMany(java, java, WRITES);
-            cluster.writeMany(java, java, WRITES);
+            cluster.writeMany(java, java, MISSED_WRITES);
             assertThat(cluster.leader()).isEqualTo(java);
             cluster.start(2, GO);
             cluster.awaitCaughtUp(go, java);

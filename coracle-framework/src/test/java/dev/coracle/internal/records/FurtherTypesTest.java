@@ -29,9 +29,11 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Times, arrays, sorted collections and generic records. */
+@Tag("jdk")
 class FurtherTypesTest {
     record Times(
             LocalTime a,

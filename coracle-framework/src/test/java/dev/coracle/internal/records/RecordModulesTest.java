@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which records of a module can be encoded. */
 @Tag("slow")
+@Tag("jdk")
 class RecordModulesTest {
     private static final String LIBRARIES = System.getProperty("java.class.path");
 

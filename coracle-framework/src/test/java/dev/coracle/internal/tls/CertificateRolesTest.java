@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 @Timeout(120)
+@Tag("jdk")
 class CertificateRolesTest {
     private static final String HERE = "ip:127.0.0.1";
 

@@ -8,9 +8,11 @@ import dev.coracle.internal.world.RealClock;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("jdk")
 class CredentialWatcherTest {
     private final Queue<Runnable> polls = new ArrayDeque<>();
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("jdk")
 class KeyFileTest {
     private static KeyFile read(String name, String password) throws IOException {
         return new KeyFile(Path.of(name), Files.readAllBytes(fixture(name)), password);

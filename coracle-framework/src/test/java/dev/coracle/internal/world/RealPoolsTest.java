@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("jdk")
 class RealPoolsTest {
     /** State machines block on this until the test opens it. */
     private final CompletableFuture<Boolean> gate = new CompletableFuture<>();

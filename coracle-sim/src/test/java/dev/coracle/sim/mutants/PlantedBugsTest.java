@@ -57,7 +57,9 @@ class PlantedBugsTest {
         }
         for (Mutants.Group group : Mutants.GROUPS) {
             for (Mutant mutant : group.mutants()) {
-                HUNTS.put(mutant, threads.submit(() -> hunt(mutant, Finders.of(group.scope()))));
+                if (KnownFinds.isHunted(mutant)) {
+                    HUNTS.put(mutant, threads.submit(() -> hunt(mutant, Finders.of(group.scope()))));
+                }
             }
         }
     }
@@ -67,6 +69,7 @@ class PlantedBugsTest {
         Optional<String> known = KNOWN.placeOf(mutant);
         Map<String, String> found = known.isPresent() ? Hunt.at(known.get(), mutant, finders) : Map.of();
         if (found.isEmpty()) {
+            KnownFinds.beforeSearch(mutant);
             found = Hunt.after(mutant, finders, 1);
         }
         for (Map.Entry<String, String> by : found.entrySet()) {
@@ -99,8 +102,8 @@ class PlantedBugsTest {
 
     @TestFactory
     Stream<DynamicTest> isFound() {
-        Stream<DynamicTest> bugs =
-                Mutants.ALL.stream().map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> requireFound(mutant)));
+        Stream<DynamicTest> bugs = HUNTS.keySet().stream()
+                .map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> requireFound(mutant)));
         return Stream.concat(
                 bugs, Stream.of(DynamicTest.dynamicTest("all are in the report", PlantedBugsTest::report)));
     }
@@ -121,6 +124,10 @@ class PlantedBugsTest {
     }
 
     private static void report() throws IOException {
+        if (HUNTS.size() < Mutants.ALL.size()) {
+            assertThat(FOUND).as("what was found").isNotEmpty();
+            return;
+        }
         assertThat(FOUND).as("what was found").hasSameSizeAs(Mutants.ALL);
         Files.writeString(Document.FILE, Document.of(FOUND));
         System.out.println("written: " + Document.FILE);

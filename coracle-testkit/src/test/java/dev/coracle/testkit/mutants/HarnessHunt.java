@@ -48,10 +48,15 @@ final class HarnessHunt {
     }
 
     private static Optional<Found> hunt(Mutant mutant, int seeds, Predicate<String> counts) throws Exception {
-        LongStream known = KNOWN.placeOf(mutant).stream().mapToLong(Long::parseLong);
+        Map<String, String> planted = Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file())));
+        List<Long> known = KNOWN.placeOf(mutant).stream().map(Long::valueOf).toList();
+        // Lazy, so that a run that does not search ends behind the known seed.
+        LongStream others = LongStream.rangeClosed(1, seeds)
+                .filter(seed -> !known.contains(seed))
+                .peek(seed -> KnownFinds.beforeSearch(mutant));
         Optional<Found> found = search(
-                Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))),
-                LongStream.concat(known, LongStream.rangeClosed(1, seeds)).distinct(),
+                planted,
+                LongStream.concat(known.stream().mapToLong(Long::longValue), others),
                 counts,
                 simulationFor(mutant));
         if (found.isPresent()) {
@@ -78,7 +83,8 @@ final class HarnessHunt {
 
         Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
         try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
-            for (long seed : seeds.toArray()) {
+            for (var each = seeds.iterator(); each.hasNext(); ) {
+                long seed = each.nextLong();
                 String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, kind));
                 if (!invariant.isEmpty() && counts.test(invariant)) {
                     requireLoaded(copy, sources.keySet());

@@ -2,6 +2,7 @@ package dev.coracle.testkit.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -18,7 +19,9 @@ class StoreBugsTest {
 
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
-        return StoreBugs.ALL.stream().map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
+        return StoreBugs.ALL.stream()
+                .filter(KnownFinds::isHunted)
+                .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
     }
 
     static void requireFound(Mutant bug) throws Exception {

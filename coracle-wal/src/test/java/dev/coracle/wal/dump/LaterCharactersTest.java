@@ -2,8 +2,10 @@ package dev.coracle.wal.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("jdk")
 class LaterCharactersTest {
     @Test
     void aRangeBeginsAndEndsWhereItSays() {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.coracle.server.testing.Await;
 import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
@@ -14,16 +15,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * Nodes of raftify and of ours in one cluster, each a process, under writes and {@code kill -9}, as far as raftify bears
  * it. Runs where cargo can build the program in {@code src/test/rust}, and says so where not.
  */
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class RaftifyMixtureTest {
     /** How many writes go through each member in turn; a follower misses three times as many. */
     private static final int WRITES = Integer.getInteger("coracle.interop.raftify.writes", 400);
+
+    private static final Semaphore CLUSTERS = new Semaphore(2);
 
     private static @Nullable Path program;
 
@@ -41,9 +47,12 @@ class RaftifyMixtureTest {
     }
 
     private void play(Scenario scenario, String... common) throws Exception {
+        CLUSTERS.acquire();
         try (RaftifyMixture cluster = new RaftifyMixture(program, folder, common)) {
             scenario.play(cluster);
             cluster.pass();
+        } finally {
+            CLUSTERS.release();
         }
     }
 
