@@ -4,7 +4,7 @@ import static dev.coracle.examples.raftexample.Member.Kind.GO;
 import static dev.coracle.examples.raftexample.Member.Kind.JAVA;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.server.testing.Ports;
+import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Semaphore;
