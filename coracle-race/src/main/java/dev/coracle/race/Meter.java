@@ -67,7 +67,7 @@ public final class Meter {
         return Sample.of(result.perSecond(), result.latencies(), processor, failed, 0);
     }
 
-    /** The 99th percentile of all requests that have arrived at random. */
+    /** The 99th percentile of latency over all open-loop runs, in which requests arrive at random times. */
     public double p99Millis() {
         return latencies.quantile(0.99) / 1e6;
     }

@@ -53,7 +53,7 @@ final class MachineGroup {
         return machine;
     }
 
-    /** Completes when a sound replica has given way to another, as in a restore. Only a restart lets that one run. */
+    /** Completes when a sound replica has been replaced, as in a restore. Its successor needs a new state machine, and so a restart of the application. */
     CompletableFuture<StopReason> replaced() {
         return replaced;
     }

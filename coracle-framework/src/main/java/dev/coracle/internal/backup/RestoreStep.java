@@ -13,7 +13,7 @@ import java.util.List;
 public enum RestoreStep {
     /** A {@link Request}. The reply is the {@code CatalogueCommand.Found} for {@link #COMMIT}. */
     PLAN,
-    /** The first of the steps that write. Each of these has the key, and counts the pieces of that key from 0. */
+    /** The steps from here to {@link #END_LOG} write a log. Each request has the log's key and a sequence number, which starts at 0 for each key. */
     BEGIN_SNAPSHOT,
     SNAPSHOT_DATA,
     END_SNAPSHOT,
@@ -22,7 +22,7 @@ public enum RestoreStep {
     END_LOG,
     /** Keeps the logs with some keys for another while, and fails if one is gone. */
     RENEW,
-    /** Drops them. */
+    /** Drops the logs with some keys. */
     ABORT,
     COMMIT,
     /** Replies when the receiver's replica of a group has started from its log. */

@@ -152,7 +152,7 @@ public final class HostBackups {
             try {
                 greeted = FetchedData.await(Objects.requireNonNull(greetings.get(host)));
             } catch (IOException e) {
-                // Another host may run its groups.
+                // A silent host is left out, since other hosts may have replicas of its groups.
                 return CompletableFuture.completedFuture(new byte[0]);
             }
             return call(greeted, request);

@@ -29,7 +29,7 @@ public abstract class HostLocator implements Locator {
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
-    /** For how long another replica's word that a host leads is a reason to have a query relayed there. */
+    /** For this long after a replica has named a host as the leader, queries may be relayed to that host. */
     private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record Vouched(long host, long sinceNanos) {}

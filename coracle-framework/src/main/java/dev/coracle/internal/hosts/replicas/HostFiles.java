@@ -118,7 +118,7 @@ public final class HostFiles {
         return storage.openLog(key);
     }
 
-    /** The snapshots of such a key, which also take the stream of a checkpoint. */
+    /** The snapshots that belong to a log from {@link #openNewLog}. The store also accepts the stream of a checkpoint. */
     public SnapshotStore newSnapshots(long key) throws StorageException {
         return CheckpointStore.forStreams(new Checkpoints(disk, storage.snapshotFiles(key)));
     }

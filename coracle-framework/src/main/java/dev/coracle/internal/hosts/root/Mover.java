@@ -37,10 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class Mover {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** After so many election timeouts of trouble at its target, a move is undone. A restart should be quicker. */
+    /** A move is undone when its target has been in trouble for this many election timeouts, which is longer than a restart takes. */
     private static final int PATIENCE_TIMEOUTS = 20;
 
-    /** For so many election timeouts that host then gets no replica, or a state that does not fit would be sent again and again. */
+    /** The target of an undone move gets no replica for this many election timeouts. Otherwise a state that does not fit there would be sent again and again. */
     private static final int AVOIDED_TIMEOUTS = 120;
 
     private static final int MAX_WARNINGS = 3;
@@ -129,7 +129,7 @@ public final class Mover {
         try {
             begin(overview(answers));
         } catch (RuntimeException e) {
-            // It would stop this host, and then each one that takes over.
+            // Uncaught, a bug of the planner would stop this host, and then each later leader of the root group.
             List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
             if (!failure.equals(warnings)) {
                 LOG.error("the planning of moves has failed", e);

@@ -90,7 +90,7 @@ final class KeyTree {
         };
     }
 
-    /** The tree in which a key has this entry, or none for null. */
+    /** Returns a tree in which {@code key} has {@code entry}. A null entry removes the key. */
     KeyTree with(byte[] key, @Nullable KeyValue entry) {
         KeyTree root = changed(key, entry);
         if (root.items.length > MAX_ITEMS) {

@@ -70,6 +70,7 @@ final class RequestCodec implements Codec.Leveled<Request> {
         } else if (command instanceof Request.Compact compact) {
             return new Envelope(COMPACT, compact.revision());
         } else if (command instanceof Request.Begin begin) {
+            // NB: the framework's SmallRevisions writes and recognizes these bytes too.
             return new Envelope(BEGIN, begin.clusterId());
         } else if (command instanceof Request.SetLimits change) {
             return new Envelope(

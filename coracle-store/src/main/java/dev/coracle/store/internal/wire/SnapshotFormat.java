@@ -32,6 +32,9 @@ import java.util.TreeMap;
  * "CSTO", version 1, cluster id, the two limits, advertisements, leases,
  * oldest revision, whether it is compacted, its keys, its events, the events of each later revision
  * </pre>
+ *
+ * <p>NB: the framework's {@code SmallRevisions} parses this format up to the oldest revision with code of its own, since the tools
+ * run without the store's classes. Change both together; {@code SmallRevisionsTest} covers that.
  */
 public final class SnapshotFormat {
     private static final int MAGIC = 0x4353544f;

@@ -169,7 +169,7 @@ final class EffectsOnHosts implements EffectsShape {
 
     @Override
     public boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random) {
-        // A backup under load shows more than one of a calm moment during the faults.
+        // Mostly take a new backup under load: one that succeeded during the faults is often of an idle moment.
         backup = random.nextInt(4) == 0 ? backup : null;
         for (int tries = 0; backup == null || backingUp; tries++) {
             RunSteps.require(Invariant.BACKUP_COMPLETE, tries < 200, "healthy hosts write no backup: " + cluster);

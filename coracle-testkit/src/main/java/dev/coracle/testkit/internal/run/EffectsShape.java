@@ -36,7 +36,7 @@ interface EffectsShape {
 
     RaftClient<Order, Long> client(int group);
 
-    /** An operator's way to a group, in the client's process. */
+    /** The operator's controls of a group's effects. They run in the client's process. */
     EffectsControl control(int group);
 
     /** Drops clients that may have found another cluster. */
