@@ -79,4 +79,36 @@ class EffectsFixtureTest {
                     () -> host.client("t", Scripted.TYPE).query("hello").join() == 2);
         }
     }
+
+    /**
+     * The file {@code effects-3/backup} was written when level 8 was introduced. It has snapshots of version 3, and entries of the types 11 to 16:
+     * a timer, an expired key, an accepted gap, and a group that was being deleted. Never write it again.
+     */
+    @Test
+    void itsDigestsStillAgree(@TempDir Path directory) throws Exception {
+        try (Hosts hosts = new Hosts(directory);
+                InputStream backup = EffectsFixtureTest.class.getResourceAsStream("/effects-3/backup")) {
+            StoppedHost.restore(hosts.directory(1), StoppedHost.Source.host(backup));
+            // A higher version stops at any difference.
+            RaftHost host = hosts.start(
+                    1,
+                    hosts.alone(1).clusterName("fixture").applicationVersion(1).type(Scripted.TYPE));
+            assertThat(host.client("a", Scripted.TYPE).query("rang").join()).isEqualTo(1);
+            EffectsStatus status =
+                    host.replica("a").orElseThrow().effects().status().join();
+            assertThat(List.of(
+                            status.timers(),
+                            status.keys(),
+                            status.returned(),
+                            status.backlogs().get(0).count()))
+                    .containsExactly(1L, 0L, 1L, 2L);
+
+            for (String sender : List.of("a", "closed")) {
+                host.client(sender, Scripted.TYPE).propose("send b - got").join();
+            }
+            until(
+                    "the messages",
+                    () -> host.client("b", Scripted.TYPE).query("got").join() == 3);
+        }
+    }
 }

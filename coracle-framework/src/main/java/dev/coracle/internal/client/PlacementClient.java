@@ -88,8 +88,10 @@ public record PlacementClient(OperatorCalls calls) {
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
                 Calls.isUnknownKind(kind, Calls.text(error))
-                        ? new IOException(
-                                address + " " + Phrase.OLDER_HOST.words() + ", which has all groups on all hosts")
+                        ? new IOException(address + " " + Phrase.OLDER_HOST.words()
+                                + (kind == CallKind.GAPS
+                                        ? ", which finds a gap only with its next message"
+                                        : ", which has all groups on all hosts"))
                         : OperatorCalls.asIoException(error)));
     }
 

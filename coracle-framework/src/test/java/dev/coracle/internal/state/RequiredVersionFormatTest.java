@@ -2,12 +2,15 @@ package dev.coracle.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,5 +65,38 @@ class RequiredVersionFormatTest {
         assertThat(file.floor()).isEqualTo(new Version(level, onDisk, 7));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
+    }
+
+    @Test
+    void theFilesOfLevelEight(@TempDir Path directory) throws Exception {
+        String text = """
+                format=6
+                lowest-level=8
+                lowest-application-version=0
+                on-disk=false
+                dialect=native
+                cluster-id=1a2cbbcbdb8e19b5
+                cluster-name=fixture
+                node-id=1
+                incarnation=eab39470d194bfe8
+                state=member
+                address=127.0.0.1:10501
+                first-member.1=voter 127.0.0.1:10501
+                peer.1=127.0.0.1:10501
+                kind=host
+                new-founders=1
+                crc32c=5a93702c
+                """;
+        Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
+        ClusterFile file = ClusterFile.read(new FileDisk(), directory);
+        assertThat(file.floor()).isEqualTo(Version.RECORDED_EFFECTS);
+        assertThat(file.newFounders()).isEqualTo(1);
+        file.write(new FileDisk(), directory);
+        assertThat(path).hasContent(text);
+
+        Files.write(
+                directory.resolve("effects-agreed"),
+                HexFormat.of().parseHex("00000000000000030000000000000009fc51c83b"));
+        assertThat(new AgreementFile(new FileDisk(), directory, 7).read()).isEqualTo(new AgreementStore.Range(3, 9));
     }
 }
