@@ -124,10 +124,10 @@ public final class EntryClock {
         entry.reply.failed(node.hasStopped() ? node.notRunning() : Replies.failure(Failure.Kind.NO_LEADER, text));
     }
 
-    /** Whether {@link #nowMillis} is up to date. If not, a check begins. */
+    /** Whether {@link #nowMillis} is up to date. If not, a check begins once the group has effects or keys. */
     boolean isChecked() {
         boolean valid = validAt(timing.clock().timeMillis()) != null;
-        if (!valid) {
+        if (!valid && used) {
             wake();
         }
         return valid;
