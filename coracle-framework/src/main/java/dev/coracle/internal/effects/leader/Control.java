@@ -1,6 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.state.Address;
 import dev.coracle.internal.effects.state.EffectEntry;
@@ -61,7 +62,7 @@ public record Control(
         if (entry != null && state.origin().hasBegun()) {
             proposals.propose(entry, deadlineNanos, reply);
         } else {
-            reply.done(null);
+            reply.done(Done.DONE);
         }
     }
 }

@@ -103,7 +103,7 @@ public final class ReportCodec {
         return writeProblems(report.problems(), out).toByteArray();
     }
 
-    /** @param name that of the deleted group or set */
+    /** Reads the reply to the deletion of a group or a set with this name. */
     public static DeletionReport decodeDeletion(String name, byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         boolean existed = in.bool("found");

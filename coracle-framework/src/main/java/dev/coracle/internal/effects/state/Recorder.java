@@ -113,10 +113,8 @@ final class Recorder<C> implements Effects<C> {
     }
 
     private EffectId idOf(int positionInKind) {
-        return new EffectId(
-                term,
-                entry.index(),
-                state.isRecording() ? positionInKind : changes().size());
+        int position = state.isRecording() ? positionInKind : changes().size();
+        return new EffectId(term, entry.index(), position);
     }
 
     private void record(char kind, int position, String name, long number, Runnable change) {
