@@ -5,6 +5,8 @@ import static dev.coracle.Hosts.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.StateMachine.PinnedState;
+import dev.coracle.internal.backup.CutRequest;
+import dev.coracle.internal.rpc.CallKind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -143,6 +145,24 @@ class BackupDuringChangesTest {
         assertThat(count(restored, "again", "got")).isZero();
         restored.client("bank", Scripted.TYPE).propose("send again - got").join();
         until("the successor's first message", () -> count(restored, "again", "got") == 1);
+    }
+
+    @Test
+    @Tag("slow")
+    void theHoldOfAnAbandonedBackupMakesNoCreationFail() throws Exception {
+        RaftHost host = hosts.start(1, hosts.alone(1).type(Scripted.TYPE).requestTimeout(Duration.ofSeconds(6)));
+        try (Caller caller = World.real().networks().caller(null)) {
+            caller.call(
+                            hosts.address(1),
+                            CallKind.GROUP_CUT.number(),
+                            new CutRequest(CutRequest.Step.HOLD, 7, "", 0).encode(),
+                            PATIENCE)
+                    .join();
+        }
+
+        host.create("a", Scripted.TYPE).join();
+
+        assertThat(groups(host)).containsExactly("a");
     }
 
     @Test

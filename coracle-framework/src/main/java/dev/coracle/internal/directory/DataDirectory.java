@@ -3,6 +3,7 @@ package dev.coracle.internal.directory;
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.SkipFiles;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;

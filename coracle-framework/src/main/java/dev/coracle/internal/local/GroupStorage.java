@@ -2,8 +2,8 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskMachine;
-import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.effects.state.AgreementStore;
+import dev.coracle.internal.state.SkipFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -5,10 +5,10 @@ import dev.coracle.internal.base.Done;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.checkpoint.DiskMachine;
-import dev.coracle.internal.directory.SkipFiles;
 import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.Stores;
+import dev.coracle.internal.state.SkipFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,4 +1,4 @@
-package dev.coracle.internal.directory;
+package dev.coracle.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

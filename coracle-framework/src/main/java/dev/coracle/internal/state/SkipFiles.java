@@ -1,4 +1,4 @@
-package dev.coracle.internal.directory;
+package dev.coracle.internal.state;
 
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.node.Disk;
@@ -46,12 +46,12 @@ public record SkipFiles(Disk disk, Path directory) {
                 disk.syncDirectory(directory);
             }
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("record the skipped entries in", directory, e);
+            throw failure("record", e);
         }
     }
 
     /** Deletes what an earlier member has left. */
-    void clear() throws StorageException {
+    public void clear() throws StorageException {
         update(List.of(), 0, 0);
     }
 
@@ -65,11 +65,18 @@ public record SkipFiles(Disk disk, Path directory) {
                                     Long.parseUnsignedLong(name.group(1), 16), Long.parseLong(name.group(2))))
                             .toList();
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", directory, e);
+            throw failure("list", e);
         }
     }
 
     private Path pathOf(EntryName entry) {
         return directory.resolve("skip." + entry.toString().replace(':', '-'));
+    }
+
+    private StorageException failure(String action, IOException cause) {
+        return new StorageException(
+                "cannot " + action + " the skipped entries in " + directory + " (" + cause
+                        + "): check the disk and its permissions",
+                cause);
     }
 }
