@@ -64,9 +64,6 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     /** The groups that no host declares, by cluster id. */
     private final Map<Long, CreatedGroup> created = new HashMap<>();
 
-    /** The directories of all replicas that have started. */
-    private final Set<Path> usedDirectories = new HashSet<>();
-
     /** Hears of the start of each replica whose group no host declares. */
     public interface CreatedGroups {
         void onStart(int host, World.Replica replica, StateMachine<?, ?> machine);
@@ -98,11 +95,6 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     public void setAtCreatedGroup(CreatedGroups listener) {
         createdGroups = listener;
-    }
-
-    /** Tells whether a replica has ever started in such a directory, on any host. */
-    public boolean wasUsed(Path directory) {
-        return usedDirectories.contains(directory);
     }
 
     /** Returns the names of the groups of a declaration. */
@@ -315,7 +307,6 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         @SuppressWarnings("unchecked") // The group's type has made the machine.
         public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
                 World.Replica replica, StateMachine<C, R> machine) {
-            usedDirectories.add(MemberFiles.replica(replica.key()));
             if (createdGroups != null && !byName.containsKey(replica.group())) {
                 CreatedGroup group = created.computeIfAbsent(
                         replica.clusterId(), id -> new CreatedGroup(processes, calls(), replica));

@@ -2,6 +2,7 @@ package dev.coracle.testkit.internal.cluster;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupStatus;
+import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One group of a {@link HostCluster}. */
@@ -231,6 +233,16 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     /** Tells whether some hosts may have no replica. */
     public boolean isAssigned() {
         return !replicaCounts.equals(Set.of(0));
+    }
+
+    /** Tells whether each of some hosts that runs has the present addresses of all of them in its list of hosts. */
+    public boolean knowEachOther(List<Integer> some) {
+        List<String> addresses = some.stream().map(processes()::address).toList();
+        return some.stream()
+                .flatMap(host -> Stream.ofNullable(running.apply(host)))
+                .flatMap(process -> Stream.ofNullable(process.host()))
+                .allMatch(host ->
+                        host.members().stream().map(Member::address).toList().containsAll(addresses));
     }
 
     /** Returns those of some hosts that should have a replica: all, or those that the leader of an assigned group counts as voters. */

@@ -25,7 +25,7 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * What a group on some of the hosts may take in addition after addresses have changed. If the root group has a leader without one of
+     * What a group on some of the hosts may take in addition until its hosts have logged their new addresses. If the root group has a leader without one of
      * its hosts, the others look for that host only after a probe of its old address has timed out, which takes two seconds.
      */
     private static final int ELECTION_TIMEOUTS_OF_PROBE =
@@ -131,6 +131,9 @@ public final class AvailabilityCheck {
         /** The number of election timeouts since this trial last repaired a host or started a member. */
         private int waited;
 
+        /** Whether a healthy host has had an outdated address of another one during that time. */
+        private boolean mayProbe;
+
         private boolean over;
 
         Trial(List<Integer> victims, SplittableRandom random, LongConsumer served, Runnable gaveUp) {
@@ -155,7 +158,7 @@ public final class AvailabilityCheck {
                 gaveUp.run();
                 return;
             }
-            boolean mayProbe = processes.hasMoved() && cluster instanceof HostedGroup<?, ?> group && group.isAssigned();
+            mayProbe = (mayProbe && waited > 0) || hasOutdatedAddress();
             int limit = ELECTION_TIMEOUTS + (mayProbe ? ELECTION_TIMEOUTS_OF_PROBE : 0);
             if (waited++ == limit) {
                 processes.violated(
@@ -165,6 +168,13 @@ public final class AvailabilityCheck {
             }
             healthy.forEach(host -> writer.write(host, this::onWritten));
             processes.after(ELECTION_TIMEOUT, this::step);
+        }
+
+        private boolean hasOutdatedAddress() {
+            return processes.hasMoved()
+                    && cluster instanceof HostedGroup<?, ?> group
+                    && group.isAssigned()
+                    && !group.knowEachOther(healthy);
         }
 
         private void onWritten(long index) {

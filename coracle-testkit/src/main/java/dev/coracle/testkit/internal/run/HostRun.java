@@ -262,10 +262,11 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             new RollingMaintenance(cluster, operator, shared.gateways().remote(), last).run();
             steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         }
+        Duration end = processes.time().plus(WorkloadRun.MAX_RUN_TIME);
         while (!canBeReadEverywhere()) {
             RunSteps.require(
                     Invariant.RECOVERY,
-                    processes.time().compareTo(WorkloadRun.MAX_RUN_TIME) < 0,
+                    processes.time().compareTo(end) < 0,
                     "the last queries are not answered: " + cluster);
             processes.run(RunSteps.STEP);
             // A replica verifies its checkpoint in the background, so it may find damage after it has caught up.

@@ -50,6 +50,9 @@ final class PlacementTrial {
 
     private static final int MAX_MOVES_PER_GROUP = 20;
 
+    /** For how long a host may keep the files of a restore whose client has fallen silent. */
+    private static final Duration RESTORE_EXPIRY = Duration.ofMinutes(10);
+
     private static final String AVOIDED = "the planner still avoids a host";
 
     /** Fits a drain, whose time grows with the most groups that there can be. */
@@ -319,7 +322,16 @@ final class PlacementTrial {
             cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(replicaCounts.get(changing))));
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
             int looks = 0;
+            boolean mayExpire = tenants != null && tenants.hasFailedRestore();
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
+                if (mayExpire && flaw.contains("files")) {
+                    mayExpire = false;
+                    // The hosts are paused, since their heartbeats would take twenty times the events of a whole run.
+                    IntStream.range(0, processes.hosts()).forEach(host -> processes.pause(host, RESTORE_EXPIRY));
+                    processes.run(RESTORE_EXPIRY);
+                    end = end.plus(RESTORE_EXPIRY);
+                    continue;
+                }
                 looks += flaw.equals(AVOIDED) ? 0 : 1;
                 RunSteps.require(
                         flaw.contains("files") ? Invariant.MOVES_LEAVE_NOTHING : Invariant.PLACEMENT_SETTLES,
@@ -389,7 +401,7 @@ final class PlacementTrial {
             cluster.hostedGroups().stream()
                     .filter(group -> group.member(host) != null)
                     .forEach(group -> found.remove(group.directory(host)));
-            found.removeIf(path -> !exists(host, path) || (tenants != null && tenants.mayBeOfFailedRestore(path)));
+            found.removeIf(path -> !exists(host, path));
             return found.isEmpty() ? "" : "host " + host + " keeps the files " + found;
         }
 

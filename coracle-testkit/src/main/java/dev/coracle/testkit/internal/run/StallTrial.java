@@ -41,8 +41,10 @@ final class StallTrial {
     private final Operator operator;
     private final SplittableRandom random;
     private final TrialUsers users;
+    private final boolean hasSmallHeaps;
 
-    StallTrial(StoreCluster stores, Operator operator, SplittableRandom random) {
+    StallTrial(StoreCluster stores, Operator operator, boolean hasSmallHeaps, SplittableRandom random) {
+        this.hasSmallHeaps = hasSmallHeaps;
         this.stores = stores;
         this.operator = operator;
         this.random = random;
@@ -98,7 +100,7 @@ final class StallTrial {
             // With small heaps, the leader may drop the history that the member has missed. The watch must then be told
             // so.
             var unused = watch.ended().whenComplete((ended, failure) -> {
-                if (failure != null && Failures.is(StoreException.Kind.COMPACTED, failure)) {
+                if (hasSmallHeaps && failure != null && Failures.is(StoreException.Kind.COMPACTED, failure)) {
                     heard.complete(true);
                 }
             });

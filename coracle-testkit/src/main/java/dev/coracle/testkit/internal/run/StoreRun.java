@@ -193,7 +193,7 @@ public final class StoreRun implements SeedRun {
             smallHeaps.fillAndEmpty(operator);
         }
         if (random.nextInt(3) == 0) {
-            new StallTrial(stores, operator, random.split()).run(faults);
+            new StallTrial(stores, operator, smallHeaps != null, random.split()).run(faults);
         } else {
             new FailoverTrial(stores, operator, random.split()).run(faults);
         }

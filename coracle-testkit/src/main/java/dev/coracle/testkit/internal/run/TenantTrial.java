@@ -19,7 +19,6 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -376,9 +375,9 @@ final class TenantTrial {
                 returned + " were returned, and a group that was not deleted has them");
     }
 
-    /** Whether a directory may be that of a restore that has failed, which its host keeps for longer than a run lasts. */
-    boolean mayBeOfFailedRestore(Path directory) {
-        return hasFailedRestore && !cluster.wasUsed(directory);
+    /** Whether a restore has failed that may have left files on the hosts. */
+    boolean hasFailedRestore() {
+        return hasFailedRestore;
     }
 
     /** Empty if there is no such group, or it may have lost its majority. */
