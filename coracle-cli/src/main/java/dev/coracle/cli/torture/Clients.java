@@ -132,14 +132,12 @@ final class Clients {
 
     private Outcome readStale(String client, Web web, Member member, long key) throws InterruptedException {
         int life = member.lives();
-        int operation = recorder.readStale(client, member.name() + ", life " + life, key);
+        long calledNanos = recorder.nowNanos();
         Web.Answer answer = web.get(member.process(), "/store/" + key + "?consistency=stale");
-        if (member.lives() == life) {
-            return recorder.wasRead(operation, answer);
+        if (member.lives() != life) {
+            answer = new Web.Answer(Web.Answer.LOST, "either of two lives may have answered");
         }
-        // Which of the two lives answered is not known.
-        recorder.unknown(operation);
-        return Outcome.UNKNOWN;
+        return recorder.wasReadStale(client, member.name() + ", life " + life, key, calledNanos, answer);
     }
 
     private final class Client {

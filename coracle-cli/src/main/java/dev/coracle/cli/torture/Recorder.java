@@ -1,5 +1,6 @@
 package dev.coracle.cli.torture;
 
+import dev.coracle.cli.torture.host.HostProgram;
 import dev.coracle.examples.demo.Web.Answer;
 import dev.coracle.testkit.history.History;
 import dev.coracle.testkit.history.KeyValueMap;
@@ -72,9 +73,18 @@ final class Recorder {
         return history.invoke(client, KeyValueMap.get(key), nanoClock.getAsLong());
     }
 
-    /** A client reads what a life of a member has; returns the operation. */
-    synchronized int readStale(String client, String replica, long key) {
-        return history.invokeStale(client, replica, KeyValueMap.get(key), nanoClock.getAsLong());
+    /** The time on the clock of all clients. */
+    long nowNanos() {
+        return nanoClock.getAsLong();
+    }
+
+    /** A client has read what a life of a member has. Recorded afterwards, since only a host's answer says which replica it has read. */
+    synchronized Outcome wasReadStale(String client, String life, long key, long calledNanos, Answer answer) {
+        int mark = answer.text().lastIndexOf(HostProgram.BY_REPLICA);
+        int end = mark < 0 ? answer.text().length() : mark;
+        int operation =
+                history.invokeStale(client, life + answer.text().substring(end), KeyValueMap.get(key), calledNanos);
+        return wasRead(operation, new Answer(answer.status(), answer.text().substring(0, end)));
     }
 
     /** A write was answered, or not; returns what that means. */

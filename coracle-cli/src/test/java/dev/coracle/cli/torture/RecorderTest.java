@@ -73,8 +73,27 @@ class RecorderTest {
     void aStaleReadMayMissIt() {
         int write = recorder.write("a", 1, "x");
         recorder.written(write, OK);
-        int stale = recorder.readStale("b", "member 2, life 1", 1);
-        recorder.wasRead(stale, new Answer(404, ""));
+        readStale(404, "");
+        assertThat(verdict()).isEqualTo(Verdict.LINEARIZABLE);
+    }
+
+    @Test
+    void staleReadsOfAHostGoBackOnlyWithANewReplica() {
+        recorder.written(recorder.write("a", 1, "x"), OK);
+        readStale(200, "x, replica 2");
+        readStale(404, ", replica 7");
+        readStale(200, "x, replica 7");
+        assertThat(verdict()).isEqualTo(Verdict.LINEARIZABLE);
+        readStale(404, ", replica 7");
+        assertThat(verdict()).isEqualTo(Verdict.NOT_LINEARIZABLE);
+    }
+
+    @Test
+    void aStaleReadMayBeRecordedAfterOneThatBeganLater() {
+        long calledNanos = recorder.nowNanos();
+        recorder.written(recorder.write("a", 1, "x"), OK);
+        readStale(200, "x");
+        recorder.wasReadStale("c", "member 2, life 1", 1, calledNanos, new Answer(404, ""));
         assertThat(verdict()).isEqualTo(Verdict.LINEARIZABLE);
     }
 
@@ -105,6 +124,10 @@ class RecorderTest {
         assertThat(recorder.onceWrite(1)).isEqualTo(first);
         assertThat(recorder.onceWrite(100)).isEqualTo(first);
         assertThat(recorder.onceWrites()).containsExactly(first, second);
+    }
+
+    private void readStale(int status, String text) {
+        recorder.wasReadStale("b", "member 2, life 1", 1, recorder.nowNanos(), new Answer(status, text));
     }
 
     private void read(String client, Answer answer) {

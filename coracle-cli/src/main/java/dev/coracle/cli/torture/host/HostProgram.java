@@ -19,9 +19,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 
@@ -40,15 +38,15 @@ public final class HostProgram {
     /** The option with the number of replicas of each shard; 0 for one on every host. */
     public static final String REPLICAS = "--replicas";
 
+    /** Stands between the result of a stale read and the member id of the replica that has served it. */
+    public static final String BY_REPLICA = ", replica ";
+
     private static final int SEGMENT_BYTES = 256 << 10;
 
     private final RaftHost host;
     private final GroupType<Shard.Request, String, Shard> type;
     private final List<String> founders;
     private final ShardedMap map;
-
-    /** For each shard, the member id of the replica that has served this process's first stale read. */
-    private final Map<String, Long> staleReaders = new ConcurrentHashMap<>();
 
     private HostProgram(RaftHost host, GroupType<Shard.Request, String, Shard> type, List<String> founders) {
         this.host = host;
@@ -117,12 +115,14 @@ public final class HostProgram {
         };
     }
 
-    /** The checker requires that the stale reads of one process never go back. That holds only for one replica: one that moves here starts empty. */
+    /** The answer names the replica, since one that moves here starts empty, and may have less than its predecessor. */
     private Answer readStale(String group, String key) {
-        return host.replica(group, type)
-                .filter(replica -> staleReaders.computeIfAbsent(group, absent -> replica.id()) == replica.id())
-                .map(replica -> ShardedMap.await(replica.read(Consistency.STALE, shard -> shard.value(key))))
-                .orElseGet(() -> new Answer(409, "no replica of " + group + " serves stale reads here"));
+        Raft<Shard.Request, String, Shard> replica = host.replica(group, type).orElse(null);
+        if (replica == null) {
+            return new Answer(409, "no replica of " + group + " runs here");
+        }
+        Answer answer = ShardedMap.await(replica.read(Consistency.STALE, shard -> shard.value(key)));
+        return new Answer(answer.status(), answer.text() + BY_REPLICA + replica.id());
     }
 
     private Raft<Shard.Request, String, Shard> replica(String group) {
