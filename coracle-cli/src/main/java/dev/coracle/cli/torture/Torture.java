@@ -33,6 +33,7 @@ final class Torture implements Run {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(2);
     private static final int READ_ATTEMPTS = 10;
+    private static final int MIN_WRITES_PER_MINUTE = 200;
     private static final int SHOWN = 5;
     private static final int PORT_ATTEMPTS = 5;
     private static final int RAFT_PORT = 60_061;
@@ -100,6 +101,15 @@ final class Torture implements Run {
             }
             List<String> first = violations.subList(0, Math.min(SHOWN, violations.size()));
             return new Check(what, false, violations.size() + " times not: " + String.join("; ", first));
+        }
+
+        /** A run that was starved of processor time has shown too little, even if all else holds. */
+        static Check ofLoad(long acknowledged, Duration time) {
+            long least = Math.max(1, MIN_WRITES_PER_MINUTE * time.toSeconds() / 60);
+            return new Check(
+                    "enough writes were acknowledged",
+                    acknowledged >= least,
+                    String.format(Locale.ROOT, "%,d, and %,d are required", acknowledged, least));
         }
 
         /** Its line in a report. */
@@ -321,6 +331,7 @@ final class Torture implements Run {
 
         say("No more faults: everybody has %s to come back", text(CALM_TIMEOUT));
         clients.stop();
+        checks.add(Check.ofLoad(recorder.acknowledged(), options.time));
         long calm = System.nanoTime();
         Set<String> states = new LinkedHashSet<>();
         boolean areBack = Waiting.until(CALM_TIMEOUT, () -> {

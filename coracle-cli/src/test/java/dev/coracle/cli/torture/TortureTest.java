@@ -1,0 +1,16 @@
+package dev.coracle.cli.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TortureTest {
+    @ParameterizedTest
+    @CsvSource({"PT0.5S, 1", "PT30S, 100", "PT5M, 1000"})
+    void aRunNeedsWritesInProportionToItsLength(Duration time, long least) {
+        assertThat(Torture.Check.ofLoad(least, time).held()).isTrue();
+        assertThat(Torture.Check.ofLoad(least - 1, time).held()).isFalse();
+    }
+}
