@@ -321,12 +321,11 @@ class EffectsTest {
         assertThat(Files.readString(directory.resolve("a/cluster"))).doesNotContain("lowest-level");
 
         long first = raft.propose("b", Once.key("k")).join();
+        until("the switch of a new cluster", () -> raft.effectsStatus().recorded());
         raft.snapshot().join();
         raft.close();
 
-        assertThat(Files.readString(directory.resolve("a/cluster")))
-                .containsPattern("format\\W+[56]")
-                .containsPattern("lowest-level\\W+6");
+        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=6", "lowest-level=8");
         assertThat(start(builder("a", new Journal()))
                         .propose("b", Once.key("k"))
                         .join())

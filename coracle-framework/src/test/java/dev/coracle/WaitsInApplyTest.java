@@ -199,6 +199,7 @@ class WaitsInApplyTest {
                             "ClusterClient.change/1",
                             () -> operator.change(MemberChanges.none().promote(9))
                                     .handle((done, refusal) -> true)),
+                    entry("ClusterClient.require/2", () -> operator.require(5, 0)),
                     entry("ClusterClient.remove/1", () -> operator.remove(9)),
                     entry("ClusterClient.transferLeadership/1", () -> operator.transferLeadership(other.id())),
                     entry(

@@ -57,7 +57,9 @@ public final class VersionCall {
             ByteReader in = new ByteReader(bytes);
             Version stated = Version.read(in);
             String problem = in.text("problem");
-            return new Answer(stated.readLevel(in), problem, in.hasMore() ? in.int32("newFounders") : 0);
+            Version version = stated.readLevel(in);
+            boolean counts = version.covers(Version.RECORDED_EFFECTS) && in.hasMore();
+            return new Answer(version, problem, counts ? in.int32("newFounders") : 0);
         }
 
         boolean isOlderThan(Version needed) {

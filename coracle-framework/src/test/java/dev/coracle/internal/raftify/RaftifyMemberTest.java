@@ -229,6 +229,8 @@ class RaftifyMemberTest {
         Raft<String, Long, Journal> two = join("b", one);
         Raft<String, Long, Journal> three = join("c", one);
         three.propose("a").join();
+        // Like raftify, it drops a change while another one is under way.
+        Cluster.until("all vote", () -> one.configuration().voters().size() == 3);
         one.forgetEarly();
         one.change(ConfChangeType.REMOVE_NODE, 2, two.raftAddress());
         assertThat(endOf(two)).isEqualTo(StopReason.Kind.REMOVED);

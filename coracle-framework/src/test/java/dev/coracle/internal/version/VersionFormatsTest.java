@@ -84,7 +84,7 @@ class VersionFormatsTest {
     void theCallThatRequiresAVersion() throws Exception {
         byte[] request = HEX.parseHex("00" + "0000000000000009" + "0000000300000007");
         RequireVersionTask task = new RequireVersionTask(VERSION, null);
-        assertThat(task.kind()).isEqualTo(51);
+        assertThat(task.kind().number()).isEqualTo(51);
         assertThat(TaskCodec.request(task, false, 9)).isEqualTo(request);
         ByteReader in = new ByteReader(request);
         assertThat(TaskCodec.Head.read(in)).isEqualTo(new TaskCodec.Head(false, false, 9));
