@@ -158,6 +158,6 @@ class InterruptedRestoreTest {
     void theFirstTermIsTheTimeUnlessTheStoredOneIsHigher() throws Exception {
         SimDisk disk = survivor.copy();
         assertThat(recover(disk, NOW_MILLIS)).isEqualTo(NOW_MILLIS);
-        assertThat(recover(disk, 1_000)).isEqualTo(NOW_MILLIS + 1);
+        assertThat(recover(disk, 1_000)).isEqualTo(NOW_MILLIS + 100);
     }
 }

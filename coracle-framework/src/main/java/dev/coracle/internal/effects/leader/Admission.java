@@ -63,7 +63,7 @@ public final class Admission implements CommandGate {
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
         } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
             beginPolicy.beforePlainCommand(
-                    deadlineNanos, reply, () -> propose.propose(data, calendar.timeMillis(), reply));
+                    needed.version(), deadlineNanos, reply, () -> propose.propose(data, calendar.timeMillis(), reply));
         } else if (hasRoom(data, needed, reply)) {
             beginPolicy.beforeCommand(
                     needed.version(),

@@ -82,12 +82,12 @@ public final class BeginPolicy {
 
     /** Runs {@code next} as soon as a command that needs a version may be logged. */
     void beforeCommand(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
-        beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
+        beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
     }
 
     /** The same in a group that has neither effects nor keys. */
-    void beforePlainCommand(long deadlineNanos, Reply<?> reply, Runnable next) {
-        logVersion.await(deadlineNanos, reply, next);
+    void beforePlainCommand(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        logVersion.await(needed, deadlineNanos, reply, next);
     }
 
     /** Runs {@code next} when an operator's entry may be logged. A copy gets its identity first, so that no hold follows its release. */

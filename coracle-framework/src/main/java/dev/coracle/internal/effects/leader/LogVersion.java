@@ -11,6 +11,7 @@ import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,9 @@ public final class LogVersion {
     private volatile boolean awaitsOperator;
 
     private volatile boolean advancing;
+
+    /** The highest version that a command has needed. Its sender has seen that required, which this host may not have applied yet. */
+    private final AtomicInteger neededApplication = new AtomicInteger();
 
     /** @param logged what the applied entries require */
     public LogVersion(
@@ -62,7 +66,11 @@ public final class LogVersion {
 
     private boolean lacksApplication() {
         int known = logged.get().application();
-        return known < ownApplication && known < gate.required().application();
+        return known < ownApplication && known < requiredApplication();
+    }
+
+    private int requiredApplication() {
+        return Math.max(neededApplication.get(), gate.required().application());
     }
 
     private boolean lacksSwitch() {
@@ -73,13 +81,32 @@ public final class LogVersion {
         if (lacksSwitch()) {
             proposals.propose(new EffectEntry.StartRecording(), deadlineNanos, reply);
         } else {
-            proposals.require(logged.get().max(new Version(0, gate.required().application())), deadlineNanos, reply);
+            proposals.require(logged.get().max(new Version(0, requiredApplication())), deadlineNanos, reply);
         }
     }
 
     /** Runs {@code next} when the log has the version, or fails {@code reply} with a certain outcome. */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         upToDate.await(deadlineNanos, reply, next);
+    }
+
+    /** The same for a command that needs a version. */
+    void await(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        int application = Math.min(needed.application(), ownApplication);
+        if (application <= logged.get().application()) {
+            await(deadlineNanos, reply, next);
+            return;
+        }
+        neededApplication.accumulateAndGet(application, Math::max);
+        await(deadlineNanos, reply, () -> {
+            if (application <= logged.get().application()) {
+                next.run();
+            } else {
+                // It has joined a round that was already ending. Its sender repeats it.
+                reply.failed(
+                        Replies.failure(Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
+            }
+        });
     }
 
     /** Tries to require level 8 of a cluster that only this level has founded, and then runs {@code next} in any case. */
