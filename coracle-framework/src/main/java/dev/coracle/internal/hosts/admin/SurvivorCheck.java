@@ -24,6 +24,10 @@ public final class SurvivorCheck {
     /** How long a result serves repeated requests. */
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+    /** The recovery would keep those entries, and report them as lost. */
+    private static final String STILL_WRITING =
+            "has entries that its disk has not written yet. Repeat the request in a while";
+
     /** The files of a replica at one moment. */
     private record Subject(long key, EntryId last) {}
 
@@ -52,19 +56,21 @@ public final class SurvivorCheck {
         ReplicaFacts facts = slot == null ? ReplicaFacts.NONE : slot.facts();
         GroupRow row = slot == null ? null : slot.row();
         ReplicaRow replica = row == null ? null : row.replicaOn(host);
-        if (replica == null || facts.mayBeDamaged()) {
+        if (slot == null || replica == null || facts.mayBeDamaged()) {
             return CompletableFuture.completedFuture(facts);
         }
         Subject subject = new Subject(replica.key(), facts.last());
         Reading check = checks.compute(
                 group, (name, old) -> old != null && old.subject.equals(subject) ? old : begin(name, subject));
         CompletableFuture<ReplicaFacts> answer = new CompletableFuture<>();
-        var unused = check.damage.thenAccept(damage -> {
+        CompletableFuture<Boolean> writing =
+                slot.hasUnwrittenEntries(editor.timing().nanoTime() + waitNanos);
+        var unused = check.damage.thenAcceptBoth(writing, (damage, isWriting) -> {
             if (answer.complete(damage.map(
                                     text -> facts.withDoubt(
                                             "is damaged too: " + text
                                                     + ". Nothing was changed. Mend the files of a replica, or restart this one, so that it counts as lost"))
-                            .orElse(facts))
+                            .orElse(isWriting ? facts.withDoubt(STILL_WRITING) : facts))
                     && damage.isPresent()) {
                 // The operator may mend it now.
                 checks.remove(group, check);

@@ -5,6 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
@@ -387,6 +388,22 @@ public final class ReplicaSlot {
                         lastVoters(),
                         "",
                         lastSource());
+    }
+
+    /** Whether the replica runs, and has entries that are not on its disk yet. */
+    public CompletableFuture<Boolean> hasUnwrittenEntries(long deadlineNanos) {
+        GroupEngine<?, ?, ?> engine = running();
+        RaftNode node = engine == null ? null : engine.node().get();
+        if (node == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        node.status(
+                deadlineNanos,
+                Replies.of(
+                        status -> answer.complete(status.raft().unstableSize() > 0),
+                        failure -> answer.complete(false)));
+        return answer;
     }
 
     private long lastSource() {
