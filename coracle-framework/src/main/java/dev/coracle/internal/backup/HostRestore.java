@@ -42,7 +42,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Founds a cluster of one host from backups. Used once: add the backups, then {@link #run}. */
@@ -137,8 +136,8 @@ public final class HostRestore {
                         Options wanted = Objects.requireNonNull(options.get(row.name()));
                         RestoredLog restored = writer.restore(
                                 row, reader == null ? new Backup.Reader(next.getValue()) : reader, wanted.publishes());
-                        reports.add(
-                                () -> Optional.ofNullable(restored.lastEvent()).ifPresent(wanted.lastEvents()));
+                        reports.add(() -> restored.lastEventOf(row.name(), streams.keySet())
+                                .ifPresent(wanted.lastEvents()));
                         Version needed = restored.required();
                         required = required.max(new Version(needed.level(), false, needed.application()));
                     } catch (IOException e) {

@@ -20,7 +20,9 @@ import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +96,15 @@ public record RestoredLog(
                 new EntryId(term[0], reader.head().lastIndex()),
                 required[0],
                 source.lastEvent().orElse(null));
+    }
+
+    /**
+     * The last event, for a restore of several groups. A copy that has no identity yet still names the source of its original, and must
+     * not contradict what is told of that.
+     */
+    public Optional<LastEvent> lastEventOf(String group, Collection<String> restored) {
+        return Optional.ofNullable(lastEvent)
+                .filter(event -> event.group().equals(group) || !restored.contains(event.group()));
     }
 
     /** The cluster file for a member at a backup's address, alone in a new cluster. */

@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -177,7 +176,10 @@ public final class LiveRestore {
             group.release(restored, last, founding.clusterId());
         }
         sender.end();
-        Optional.ofNullable(restored.lastEvent()).ifPresent(lastEvents::add);
+        restored.lastEventOf(
+                        founding.group(),
+                        plan.foundings().stream().map(Founding::group).toList())
+                .ifPresent(lastEvents::add);
         return restored.required().application();
     }
 
