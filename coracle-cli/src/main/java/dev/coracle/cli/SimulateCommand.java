@@ -71,6 +71,11 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates hosts in zones, whose groups have three replicas that move.")
     private boolean placement;
 
+    @Option(
+            names = "--bank",
+            description = "Simulates a bank on hosts, during deployments, backups, restores and repairs.")
+    private boolean bank;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -145,6 +150,9 @@ final class SimulateCommand implements Callable<Integer> {
         require(
                 !placement || !(store || disk || pods || hosts || effects),
                 "--placement: must not be given with --store, --disk, --pods, --hosts or --effects");
+        require(
+                !bank || !(store || disk || pods || hosts || effects || placement),
+                "--bank: must not be given with --store, --disk, --pods, --hosts, --effects or --placement");
 
         Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
@@ -173,6 +181,9 @@ final class SimulateCommand implements Callable<Integer> {
     }
 
     private Simulation<?, ?, ?> chosenSimulation() {
+        if (bank) {
+            return Simulation.ofBank();
+        }
         if (placement) {
             return Simulation.ofPlacement();
         }
@@ -273,6 +284,7 @@ final class SimulateCommand implements Callable<Integer> {
                 + (hosts ? " --hosts" : "")
                 + (effects ? " --effects" : "")
                 + (placement ? " --placement" : "")
+                + (bank ? " --bank" : "")
                 + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options

@@ -152,6 +152,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "effects",
                         "cluster",
                         "nemesis",
+                        "operations",
+                        "bank",
                         "run"));
     }
 

@@ -262,5 +262,8 @@ public enum Invariant {
     CREATED_GROUPS_KEEP_ALL,
 
     /** A leader whose calendar is far from the majority's gives no entry its time, and hands over. */
-    MAJORITY_TIME
+    MAJORITY_TIME,
+
+    /** The money of a bank is exact and each event arrives, or else an operation or the status has said what is missing. */
+    LOSSES_ARE_REPORTED
 }

@@ -2,12 +2,15 @@ package dev.coracle.testkit;
 
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.internal.application.RegisterWorkload;
+import dev.coracle.testkit.internal.bank.Bank;
+import dev.coracle.testkit.internal.bank.HeapAccount;
 import dev.coracle.testkit.internal.base.DeltaDebugging;
 import dev.coracle.testkit.internal.base.MutedLogs;
 import dev.coracle.testkit.internal.base.Plan;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.run.EffectsRun;
 import dev.coracle.testkit.internal.run.HostRun;
+import dev.coracle.testkit.internal.run.OperationsRun;
 import dev.coracle.testkit.internal.run.PodRun;
 import dev.coracle.testkit.internal.run.SeedRun;
 import dev.coracle.testkit.internal.run.StoreRun;
@@ -151,6 +154,21 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 (seed, options) -> seed % 4 == 3
                         ? new EffectsRun(seed, options, true)
                         : new HostRun<>(() -> new RegisterWorkload(100), seed, options, true, true),
+                EnumSet.allOf(Fault.class),
+                0,
+                Plan.ALL,
+                null);
+    }
+
+    /**
+     * Returns a simulation of a bank on at least four hosts, whose operators deploy, create, delete, move, back up, restore, repair and
+     * recover at once. It checks {@link Invariant#LOSSES_ARE_REPORTED}. For {@link #only}, the operations are those of the operators.
+     * Its reports do not count elections, commands and snapshots.
+     */
+    public static Simulation<?, ?, ?> ofBank() {
+        return new Simulation<>(
+                (seed, options) ->
+                        new OperationsRun(seed, options, (site, random) -> new Bank(site, HeapAccount::new, random)),
                 EnumSet.allOf(Fault.class),
                 0,
                 Plan.ALL,

@@ -55,8 +55,15 @@ class HostSimulationTest {
         // The simulations of placement and of effects make these.
         Set<String> calls = new TreeSet<>(PlacementSimulationTest.CALLS);
         calls.add("HostClient.effects/1");
-        // recover/1 and backup/1 call these.
-        calls.addAll(List.of("HostClient.recover/2", "HostClient.backupMatching/2"));
+        // The bank makes these.
+        calls.addAll(List.of(
+                "HostClient.recover/2",
+                "HostClient.backupMatching/2",
+                "HostClient.require/2",
+                "HostClient.gaps/0",
+                "HostClient.acceptGaps/0",
+                "HostClient.deleteAndReport/1",
+                "RaftHost.deleteAndReport/1"));
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
             faults.addAll(run(seed, calls).faults().keySet());

@@ -42,6 +42,7 @@ class HarnessBugsMachineryTest {
                 PodBugs.ALL,
                 HostBugs.ALL,
                 EffectBugs.ALL,
+                BankBugs.ALL,
                 PlacementBugs.ALL)) {
             for (Mutant mutant : list) {
                 assertThat(mutant.plantIn(ProjectCopy.source(mutant.file()))).isNotEmpty();

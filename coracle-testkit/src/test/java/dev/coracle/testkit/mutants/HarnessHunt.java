@@ -97,6 +97,9 @@ final class HarnessHunt {
     }
 
     private static String simulationFor(Mutant mutant) {
+        if (BankBugs.ALL.contains(mutant)) {
+            return "bank";
+        }
         if (PlacementBugs.ALL.contains(mutant)) {
             return "placement";
         }

@@ -19,6 +19,7 @@ public final class SeedWorld {
                 case "pods" -> Simulation.ofPods();
                 case "hosts" -> Simulation.ofHosts();
                 case "placement" -> Simulation.ofPlacement();
+                case "bank" -> Simulation.ofBank();
                 case "effects" -> Simulation.ofEffects();
                 default -> Simulation.ofRegisters();
             };

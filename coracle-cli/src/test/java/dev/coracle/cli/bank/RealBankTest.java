@@ -1,0 +1,61 @@
+package dev.coracle.cli.bank;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.testkit.internal.bank.Account;
+import dev.coracle.testkit.internal.bank.Bank;
+import dev.coracle.testkit.internal.bank.HeapAccount;
+import dev.coracle.testkit.internal.bank.Teller;
+import dev.coracle.testkit.internal.operations.Course;
+import dev.coracle.testkit.internal.operations.Operation;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The simulation's bank on real hosts, through each operation once. {@code -Dcoracle.seed=N} chooses another order. */
+@Tag("long")
+class RealBankTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void onTheHeap() {
+        run(HeapAccount::new, Long.getLong("coracle.seed", 1));
+    }
+
+    @Test
+    void onRocksDb() {
+        run(RocksDbAccount::new, Long.getLong("coracle.seed", 2));
+    }
+
+    private void run(Function<Teller, Account> accounts, long seed) {
+        System.out.println("RealBankTest: seed " + seed);
+        SplittableRandom random = new SplittableRandom(seed);
+        List<Course.Step> steps = Stream.of(Operation.values())
+                .map(operation -> new Course.Step(operation, random.nextLong()))
+                .sorted(Comparator.comparingLong(Course.Step::seed))
+                .toList();
+        try (RealSite site = new RealSite(directory);
+                Course course = new Course(site, new Bank(site, accounts, random.split()))) {
+            course.begin(random);
+            course.round(steps.subList(0, steps.size() / 2));
+            course.round(steps.subList(steps.size() / 2, steps.size()));
+
+            // An operation may have met hosts that another had stopped.
+            for (Course.Step step : steps) {
+                for (int tries = 0; tries < 5 && !course.performed().contains(step.operation()); tries++) {
+                    course.round(List.of(new Course.Step(step.operation(), random.nextLong())));
+                }
+            }
+
+            assertThat(course.performed()).containsExactly(Operation.values());
+            assertThat(course.answeredRequests()).isPositive();
+        }
+    }
+}

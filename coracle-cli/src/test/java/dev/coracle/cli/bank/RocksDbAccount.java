@@ -1,0 +1,45 @@
+package dev.coracle.cli.bank;
+
+import dev.coracle.node.StorageException;
+import dev.coracle.rocksdb.RocksDbStateMachine;
+import dev.coracle.testkit.internal.bank.Account;
+import dev.coracle.testkit.internal.bank.Booking;
+import dev.coracle.testkit.internal.bank.Command;
+import dev.coracle.testkit.internal.bank.Teller;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** An account with one row for each line of its journal. */
+final class RocksDbAccount extends RocksDbStateMachine<Command, List<Booking>> implements Account {
+    private final Teller teller;
+
+    RocksDbAccount(Teller teller) {
+        this.teller = teller;
+    }
+
+    @Override
+    public synchronized void open(Path directory) throws IOException, StorageException {
+        teller.checkFiles();
+        super.open(directory);
+    }
+
+    @Override
+    public Teller teller() {
+        return teller;
+    }
+
+    @Override
+    public List<Booking> journal() {
+        List<Booking> lines = new ArrayList<>();
+        scan(new byte[0], (key, value) -> lines.add(Booking.CODEC.decode(value)));
+        return lines;
+    }
+
+    @Override
+    public void append(Booking booking) {
+        put(ByteBuffer.allocate(Long.BYTES).putLong(booking.entry().index()).array(), Booking.CODEC.encode(booking));
+    }
+}

@@ -1,0 +1,239 @@
+package dev.coracle.testkit.internal.bank;
+
+import dev.coracle.World;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Gap;
+import dev.coracle.effects.LastEvent;
+import dev.coracle.effects.PendingTimer;
+import dev.coracle.testkit.internal.operations.Backup;
+import dev.coracle.testkit.internal.operations.Change;
+import dev.coracle.testkit.internal.operations.Reports;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bank's one rule: the money is exact and each event arrives, or else an operation or the status has said what is missing.
+ * Thread-safe.
+ */
+final class Audit implements Reports {
+    /** A group, and what its deletion has said it dropped. */
+    private record Deleted(Life life, List<EffectsStatus.Backlog> backlogs, long timers) {}
+
+    private final Consumer<String> diary;
+    private final Findings findings = new Findings();
+    private final Ledger ledger = new Ledger(findings);
+    private final Transfers transfers = new Transfers(ledger, findings);
+    private final Statements statements = new Statements(ledger, findings);
+    private final Set<Booking> acknowledged = new LinkedHashSet<>();
+    private final Map<String, List<Booking>> read = new TreeMap<>();
+    private final Map<String, LastEvent> lastEvents = new HashMap<>();
+    private final List<Deleted> deleted = new ArrayList<>();
+
+    Audit(Consumer<String> diary) {
+        this.diary = diary;
+    }
+
+    /** Returns the witness of a replica's bookings. */
+    synchronized Consumer<List<Booking>> onReplica(World.Replica replica) {
+        Life life = ledger.onReplica(replica);
+        return journal -> onBooked(life, journal);
+    }
+
+    private synchronized void onBooked(Life life, List<Booking> journal) {
+        Booking line = journal.get(journal.size() - 1);
+        if (!ledger.everBooked().contains(line)) {
+            diary.accept(life + " books " + line);
+        }
+        ledger.onBooked(life, journal);
+    }
+
+    synchronized void onAcknowledged(List<Booking> lines) {
+        acknowledged.addAll(lines);
+    }
+
+    synchronized void onEvents(List<Event<Booking>> events) {
+        events.forEach(statements::receive);
+    }
+
+    synchronized void onRead(String group, List<Booking> journal) {
+        read.put(group, journal);
+        ledger.compare(Objects.requireNonNull(ledger.current().get(group)), journal, 0);
+    }
+
+    @Override
+    public synchronized void beforeChange(String group, Change change) {
+        diary.accept(group + " gets a " + change.getClass().getSimpleName());
+        ledger.beforeChange(group, change);
+    }
+
+    @Override
+    public synchronized void afterChange(String group) {
+        ledger.afterChange(group);
+        LastEvent last = lastEvents.remove(group);
+        Life life = ledger.current().get(group);
+        if (last != null && life != null) {
+            life.lastEvent = last;
+        }
+    }
+
+    @Override
+    public synchronized void onDeleted(String group, @Nullable EffectsStatus dropped) {
+        List<EffectsStatus.Backlog> backlogs = dropped == null ? List.of() : dropped.backlogs();
+        deleted.add(new Deleted(ledger.onDeleted(group), backlogs, dropped == null ? 0 : dropped.timers()));
+        backlogs.forEach(backlog -> beforeDrop(group, backlog.name(), backlog.oldest(), backlog.newest()));
+    }
+
+    @Override
+    public synchronized void onDeletedInDoubt(String group) {
+        ledger.onDeleted(group);
+    }
+
+    @Override
+    public synchronized void onLastEvent(LastEvent last) {
+        diary.accept(last.toString());
+        lastEvents.put(last.group(), last);
+    }
+
+    @Override
+    public synchronized void beforeTrial() {
+        findings.beforeTrial();
+    }
+
+    @Override
+    public synchronized void afterTrial(Set<String> warned) {
+        diary.accept("the trial ends, with warnings of " + warned);
+        findings.afterTrial(warned);
+        warned.forEach(ledger::onWarned);
+    }
+
+    @Override
+    public synchronized void onTimers(String group, List<PendingTimer> timers) {
+        for (PendingTimer timer : timers) {
+            if (!timer.name().contains("return")
+                    && ledger.everBooked().stream()
+                            .noneMatch(line -> line.kind() == Booking.Kind.ORDER
+                                    && line.payment().timer().equals(timer.name())
+                                    && line.entry().index() == timer.id().index())) {
+                findings.add(group + " lists a timer that no order has scheduled: " + timer);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void beforeBackup(Backup backup) {
+        diary.accept("a backup begins");
+        ledger.beforeBackup(backup);
+    }
+
+    @Override
+    public synchronized void afterBackup(Backup backup) {
+        diary.accept("a backup ends");
+        ledger.afterBackup(backup);
+    }
+
+    @Override
+    public synchronized void onClusterLost(Backup backup) {
+        ledger.onClusterLost(backup);
+    }
+
+    @Override
+    public synchronized void onGap(Gap gap) {
+        diary.accept(gap.toString());
+        if (!ledger.mayDisagree(gap.sender(), gap.recipient())) {
+            findings.add("two groups of one moment have a " + gap);
+        }
+        transfers.onGap(gap.sender(), gap.recipient());
+    }
+
+    @Override
+    public synchronized void beforeRelease(String group) {
+        Optional.ofNullable(ledger.current().get(group)).ifPresent(life -> life.isHeld = false);
+    }
+
+    @Override
+    public synchronized void beforeDrop(String group, String topic, EffectId first, EffectId last) {
+        if (topic.equals(Teller.BOOKINGS.name())) {
+            statements.onDropped(group, first, last);
+        }
+    }
+
+    synchronized List<String> findings() {
+        return findings.list();
+    }
+
+    synchronized List<String> run() {
+        List<String> found = new ArrayList<>();
+        for (Life life : ledger.current().values()) {
+            List<Booking> journal = read.getOrDefault(life.name, List.of());
+
+            if (journal.size() < life.journal.size()) {
+                found.add(life + " has lost " + life.journal.get(journal.size()));
+            }
+            requestsOf(life).forEach(lines -> found.add(life + " has booked one request as " + lines));
+            found.addAll(statements.auditLastEvent(life));
+            found.addAll(statements.audit(life));
+        }
+        for (Booking line : acknowledged) {
+            Life author = ledger.authorOf(line);
+            if (ledger.isCurrent(author) && !author.journal.contains(line) && !findings.excuses(line)) {
+                found.add(author + " has lost the acknowledged " + line);
+            }
+        }
+        found.addAll(transfers.audit());
+        deleted.forEach(group -> found.addAll(auditDeletion(group)));
+        read.clear();
+        if (found.isEmpty()) {
+            ledger.onAudited();
+            acknowledged.clear();
+            deleted.clear();
+        }
+        return found;
+    }
+
+    /** A message that could not be delivered may have become the timer of its return. */
+    private List<String> auditDeletion(Deleted group) {
+        List<String> found = new ArrayList<>(statements.audit(group.life));
+        List<Booking> timers = Stream.concat(
+                        requestsOf(group.life).stream().map(lines -> lines.get(0)),
+                        transfers.unsent(group.life).stream()
+                                .filter(debit -> group.backlogs.stream()
+                                        .noneMatch(
+                                                backlog -> debit.payment().to().startsWith(backlog.name())
+                                                        && debit.isBetween(backlog.oldest(), backlog.newest()))))
+                .toList();
+        if (timers.size() > group.timers) {
+            found.add("a deletion has dropped " + timers + ", and has only said " + group);
+        }
+        return found;
+    }
+
+    /** The requests that are not complete, or are repeated. A key is applied once, and a timer either fires once or is cancelled. */
+    private List<List<Booking>> requestsOf(Life life) {
+        List<List<Booking.Kind>> right = List.of(
+                List.of(Booking.Kind.DEBIT),
+                List.of(Booking.Kind.ORDER, Booking.Kind.DEBIT),
+                List.of(Booking.Kind.ORDER, Booking.Kind.CANCELLATION));
+        return life.journal.stream()
+                .filter(line -> !line.settles() && !findings.excuses(line))
+                .collect(Collectors.groupingBy(Booking::payment, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .filter(lines ->
+                        !right.contains(lines.stream().map(Booking::kind).toList()))
+                .toList();
+    }
+}

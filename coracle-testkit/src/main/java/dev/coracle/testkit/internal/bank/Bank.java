@@ -1,0 +1,178 @@
+package dev.coracle.testkit.internal.bank;
+
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Once;
+import dev.coracle.effects.Publisher;
+import dev.coracle.testkit.internal.operations.Business;
+import dev.coracle.testkit.internal.operations.Release;
+import dev.coracle.testkit.internal.operations.Reports;
+import dev.coracle.testkit.internal.operations.Site;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/** A bank with one account in each group. Customers pay at once or by a timer, and repeat their requests with keys. */
+public final class Bank implements Business {
+    private static final String SHARDS = "accounts";
+    private static final int MAX_DELAY_TICKS = 25;
+
+    /** Every so many batches of events are stored, and then reported as failed. */
+    private static final int FAILING_BATCH = 20;
+
+    private record Request(String group, Command command, Once key) {}
+
+    private final Function<Teller, Account> accounts;
+    private final int snapshotEntries;
+    private final int tickMillis;
+    private final Audit audit;
+    private final GroupType<Command, List<Booking>, Account> clientType;
+    private final Set<String> outages = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger payments = new AtomicInteger();
+    private final AtomicInteger batches = new AtomicInteger();
+
+    /** Used only by {@link #request}. */
+    private final List<Request> requests = new ArrayList<>();
+
+    private volatile int newestVersion;
+
+    public Bank(Site site, Function<Teller, Account> accounts, SplittableRandom random) {
+        this.accounts = accounts;
+        // Some faults show only in a replay of the log, and others only after a snapshot.
+        snapshotEntries = random.nextBoolean() ? 10_000 : 40 + random.nextInt(100);
+        tickMillis = (int) site.tick().toMillis();
+        audit = new Audit(site::note);
+        clientType = typeOf(new Release(0, 0, 0));
+    }
+
+    private GroupType<Command, List<Booking>, Account> typeOf(Release release) {
+        return GroupType.<Command, List<Booking>, Account>of(
+                        Teller.TYPE, group -> accounts.apply(new Teller(release)), Teller.COMMANDS, Booking.LIST)
+                .commandVersion(command -> command instanceof Command.Pay pay ? pay.version() : 0)
+                .replicas(3)
+                .snapshotEntries(snapshotEntries)
+                .catchUpEntries(10)
+                .keepKeys(Duration.ofDays(1));
+    }
+
+    @Override
+    public List<String> declaredGroups() {
+        return List.of(SHARDS + "/0", SHARDS + "/1");
+    }
+
+    @Override
+    public List<String> tenants() {
+        return List.of("ann", "bob", "eve");
+    }
+
+    @Override
+    public String type() {
+        return Teller.TYPE;
+    }
+
+    @Override
+    public void configure(RaftHostBuilder host, Release release) {
+        newestVersion = release.version();
+        GroupType<Command, List<Booking>, Account> type = typeOf(release);
+        host.shards(SHARDS, type, declaredGroups().size())
+                .type(type)
+                .publisher(Teller.BOOKINGS, Publisher.blocking(this::publish))
+                .publisher(Teller.NOTICES, Publisher.blocking(notices -> {}));
+    }
+
+    private void publish(List<Event<Booking>> events) throws IOException {
+        if (outages.contains(events.get(0).group())) {
+            throw new IOException("the receiver is down");
+        }
+        audit.onEvents(events);
+        if (batches.incrementAndGet() % FAILING_BATCH == 0) {
+            throw new IOException("the receiver's answer is lost");
+        }
+    }
+
+    @Override
+    public void onReplica(World.Replica replica, StateMachine<?, ?> machine, boolean isDamaged) {
+        Teller teller = ((Account) machine).teller();
+        teller.onStart(audit.onReplica(replica), isDamaged);
+    }
+
+    @Override
+    public CompletableFuture<?> request(HostClient hosts, List<String> groups, SplittableRandom random) {
+        if (!requests.isEmpty() && random.nextInt(4) == 0) {
+            int age = random.nextInt(random.nextInt(4) == 0 ? requests.size() : Math.min(5, requests.size()));
+            Request old = requests.get(requests.size() - 1 - age);
+            return send(
+                    hosts,
+                    old.command instanceof Command.Order order && random.nextBoolean()
+                            ? new Request(
+                                    old.group, new Command.Cancel(order.payment()), Once.key("cancel " + old.key.key()))
+                            : old);
+        }
+        // A tenant may not exist, or be just about to.
+        List<String> recipients = random.nextInt(4) == 0 ? tenants() : groups;
+        String to = recipients.get(random.nextInt(recipients.size()));
+        List<String> senders =
+                groups.stream().filter(group -> !group.equals(to)).toList();
+        Payment payment = new Payment(payments.incrementAndGet(), to, 1 + random.nextInt(100), 0);
+        Command command = random.nextInt(3) == 0
+                ? new Command.Order(payment, random.nextInt(MAX_DELAY_TICKS * tickMillis))
+                : new Command.Pay(payment, random.nextInt(4) == 0 ? newestVersion : 0);
+        Request request = new Request(senders.get(random.nextInt(senders.size())), command, keyOf(payment));
+        requests.add(request);
+        return send(hosts, request);
+    }
+
+    @Override
+    public CompletableFuture<?> provoke(HostClient hosts, String sender, String recipient, int bug) {
+        Payment payment = new Payment(payments.incrementAndGet(), recipient, 13, bug);
+        return send(hosts, new Request(sender, new Command.Pay(payment, 0), keyOf(payment)));
+    }
+
+    private static Once keyOf(Payment payment) {
+        return Once.key("payment " + payment.number());
+    }
+
+    private CompletableFuture<?> send(HostClient hosts, Request request) {
+        return hosts.client(request.group, clientType)
+                .propose(request.command, request.key)
+                .thenAccept(audit::onAcknowledged);
+    }
+
+    @Override
+    public void setOutage(String group, boolean isDown) {
+        var unused = isDown ? outages.add(group) : outages.remove(group);
+    }
+
+    @Override
+    public Reports reports() {
+        return audit;
+    }
+
+    @Override
+    public CompletableFuture<?> read(HostClient hosts, String group) {
+        return hosts.client(group, clientType)
+                .query(new Command.Read())
+                .thenAccept(journal -> audit.onRead(group, journal));
+    }
+
+    @Override
+    public List<String> audit() {
+        return audit.run();
+    }
+
+    @Override
+    public List<String> findings() {
+        return audit.findings();
+    }
+}

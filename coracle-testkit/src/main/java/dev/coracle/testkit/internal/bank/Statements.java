@@ -1,0 +1,92 @@
+package dev.coracle.testkit.internal.bank;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Event;
+import dev.coracle.effects.LastEvent;
+import dev.coracle.testkit.internal.operations.Change;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The other system, which stores the events and drops repetitions as the manual says. Guarded by the {@link Audit}. */
+final class Statements {
+    private record Stored(String source, Booking line) {}
+
+    private final Ledger ledger;
+    private final Findings findings;
+    private final Map<String, EffectId> greatest = new HashMap<>();
+    private final Map<Stored, EffectId> stored = new HashMap<>();
+
+    /** The lines whose events have arrived, or were said to be dropped. */
+    private final Set<Booking> accounted = new HashSet<>();
+
+    Statements(Ledger ledger, Findings findings) {
+        this.ledger = ledger;
+        this.findings = findings;
+    }
+
+    void receive(Event<Booking> event) {
+        Booking line = event.value();
+        Life author = ledger.authorOf(line);
+        if (author.isHeld && ledger.isCurrent(author) && author.name.equals(event.group())) {
+            findings.add(author + " was not released, and has published " + line);
+        }
+        if (event.id().isAfter(greatest.getOrDefault(event.source(), EffectId.NONE))) {
+            greatest.put(event.source(), event.id());
+            EffectId first = stored.put(new Stored(event.source(), line), event.id());
+            if (first != null) {
+                findings.add(
+                        line,
+                        "the event of " + line + " of " + author + " is stored twice, as " + first + " and as "
+                                + event.id());
+            }
+        } else if (ledger.isCurrent(author)) {
+            // Only what a restore has brought back may be older than the receiver's last event.
+            return;
+        }
+        if (author.name.equals(event.group())) {
+            accounted.add(line);
+        }
+    }
+
+    void onDropped(String group, EffectId first, EffectId last) {
+        ledger.everBooked().stream()
+                .filter(line -> ledger.authorOf(line).name.equals(group) && line.isBetween(first, last))
+                .forEach(accounted::add);
+    }
+
+    /** The last event must part the lines that a restore or a recovery has kept from those that it has lost. */
+    List<String> auditLastEvent(Life life) {
+        LastEvent last = life.lastEvent;
+        List<Booking> kept = ledger.ownLines(life).stream()
+                .filter(line -> !ledger.authorOf(line).equals(life))
+                .toList();
+        if (last == null) {
+            boolean isDue = life.origin instanceof Change.Restore && !life.isCopy() && !kept.isEmpty();
+            return isDue ? List.of("the restore of " + life + " has told no last event") : List.of();
+        }
+        List<String> found = new ArrayList<>();
+        for (Booking line : ledger.everBooked()) {
+            EffectId id = stored.get(new Stored(last.source(), line));
+            if (id != null
+                    && !findings.excuses(line)
+                    && (kept.contains(line)
+                            ? id.isAfter(last.id())
+                            : ledger.authorOf(line).equals(life.predecessor) && !id.isAfter(last.id()))) {
+                found.add(life + (kept.contains(line) ? " has " : " lacks ") + line + " with the event " + id
+                        + ", but was told: " + last);
+            }
+        }
+        return found;
+    }
+
+    List<String> audit(Life life) {
+        return ledger.ownLines(life).stream()
+                .filter(line -> !accounted.contains(line) && !findings.excuses(line))
+                .map(line -> "the event of " + line + " of " + life + " has not arrived")
+                .toList();
+    }
+}

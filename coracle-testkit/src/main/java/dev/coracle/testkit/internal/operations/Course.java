@@ -1,0 +1,211 @@
+package dev.coracle.testkit.internal.operations;
+
+import dev.coracle.testkit.Violation;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Takes an application through rounds of operations. In each round, several operators work at once while clients make requests.
+ * Then the hosts come to rest, and the application is audited. Used by a thread of {@link Site#spawn}.
+ */
+public final class Course implements AutoCloseable {
+    private static final int OPERATORS = 3;
+    private static final int MAX_OPEN_REQUESTS = 16;
+    private static final int MAX_TRIES = 3;
+
+    /** How often an audit is repeated. The groups are not read at one moment, and a request that has timed out may still arrive. */
+    private static final int AUDITS = 5;
+
+    /** An operation, with the seed of its choices. */
+    public record Step(Operation operation, long seed) {}
+
+    private final Site site;
+    private final Business business;
+    private final Waiting waiting;
+    private final Fleet fleet;
+    private final Groups groups;
+    private final GroupOperations groupOperations;
+    private final HostOperations hostOperations;
+    private final Repairs repairs;
+    private final Deployments deployments;
+    private final Backups backups;
+    private final Restores restores;
+    private final EffectOperations effects;
+    private final Set<Operation> performed = new ConcurrentSkipListSet<>();
+    private final AtomicInteger requests = new AtomicInteger();
+    private final AtomicInteger answered = new AtomicInteger();
+    private final AtomicInteger open = new AtomicInteger();
+    private volatile boolean isLoaded;
+
+    public Course(Site site, Business business) {
+        this.site = site;
+        this.business = business;
+        waiting = new Waiting(site, business::findings);
+        fleet = new Fleet(site, business, waiting);
+        groups = new Groups(business, waiting);
+        groupOperations = new GroupOperations(site, fleet, groups, waiting, business);
+        hostOperations = new HostOperations(site, fleet, groups, waiting);
+        repairs = new Repairs(site, fleet, waiting, business.reports());
+        deployments = new Deployments(fleet, groups, waiting, repairs, business);
+        backups = new Backups(site, fleet, groups, waiting, business.reports());
+        restores = new Restores(site, fleet, groups, waiting, backups, repairs, business);
+        effects = new EffectOperations(fleet, groups, waiting, business);
+    }
+
+    /** Founds the cluster, and creates the first tenant. */
+    public void begin(SplittableRandom random) {
+        fleet.found();
+        groupOperations.create(random);
+        requestLater(random.split());
+    }
+
+    private void requestLater(SplittableRandom random) {
+        waiting.after(1 + random.nextInt(4), () -> {
+            if (isLoaded && open.get() < MAX_OPEN_REQUESTS) {
+                requests.incrementAndGet();
+                open.incrementAndGet();
+                var unused = business.request(fleet.client(), groups.inUse(), random)
+                        .whenComplete((result, failure) -> {
+                            answered.addAndGet(failure == null ? 1 : 0);
+                            open.decrementAndGet();
+                        });
+            }
+            requestLater(random);
+        });
+    }
+
+    /** Throws a {@link Violation} if the audit fails, or an operation never succeeds. */
+    public void round(List<Step> steps) {
+        isLoaded = true;
+        site.setFaulty(true);
+        waiting.pause(20);
+        Queue<Step> queue = new ConcurrentLinkedQueue<>(steps);
+        AtomicInteger working = new AtomicInteger(OPERATORS);
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        for (int operator = 0; operator < OPERATORS; operator++) {
+            site.spawn(() -> {
+                try {
+                    for (Step step = queue.poll(); step != null; step = queue.poll()) {
+                        take(step);
+                    }
+                    if (working.decrementAndGet() == 0) {
+                        end.complete(true);
+                    }
+                } catch (RuntimeException | AssertionError e) {
+                    end.completeExceptionally(e);
+                }
+            });
+        }
+        try {
+            waiting.get(end);
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof Violation violation) {
+                throw violation;
+            }
+            throw e;
+        }
+        site.setFaulty(false);
+        isLoaded = false;
+        audit();
+    }
+
+    private void take(Step step) {
+        SplittableRandom random = new SplittableRandom(step.seed);
+        for (int tries = 0; tries < MAX_TRIES; tries++) {
+            waiting.pause(random.nextInt(10));
+            site.note(step.operation + " begins");
+            if (perform(step.operation, random)) {
+                performed.add(step.operation);
+                site.note(step.operation + " is done");
+                return;
+            }
+        }
+    }
+
+    private boolean perform(Operation operation, SplittableRandom random) {
+        int machine = random.nextInt(site.machines());
+        return switch (operation) {
+            case CREATE -> groupOperations.create(random);
+            case DELETE -> groupOperations.delete(random);
+            case MOVE -> groupOperations.move(random);
+            case TRANSFER -> groupOperations.transfer(random);
+            case BALANCE -> groupOperations.balance();
+            case SNAPSHOT -> groupOperations.snapshot(random);
+            case PAUSE_MOVES -> hostOperations.pauseMoves(random);
+            case DRAIN -> hostOperations.drain(machine);
+            case REMOVE_HOST -> hostOperations.remove(machine);
+            case REPLACE_LOST_HOST -> hostOperations.replaceLost(machine, random.nextBoolean());
+            case RESTART_REPLICA -> groups.withAny(random, group -> repairs.restart(group, random));
+            case REPAIR -> groups.withAny(random, group -> repairs.repair(group, random));
+            case RECOVER -> groups.withAny(random, group -> repairs.recover(group, random));
+            case DEPLOY -> deployments.deploy();
+            case REQUIRE -> groups.with(List.of(Groups.HOSTS), deployments::require);
+            case DEPLOY_MISTAKE -> deployments.deployMistake(machine, random);
+            case SKIP_ENTRY -> deployments.skipEntry(random);
+            case BACKUP -> backups.take(random);
+            case RESTORE_GROUP -> restores.group(random);
+            case RESTORE_COPY -> restores.copy(random);
+            case RESTORE_ALL -> restores.all(random);
+            case RESTORE_INTO_EMPTY_HOSTS -> restores.intoEmptyHosts(random);
+            case RESTORE_CLUSTER -> restores.cluster(random);
+            case RESTORE_STOPPED_HOSTS -> restores.stoppedHosts(random);
+            case RELEASE -> groups.withAny(random, effects::release);
+            case ACCEPT_GAPS -> groups.with(groups.names(), effects::acceptGaps);
+            case ACCEPT_EACH_GAP -> groups.with(groups.names(), effects::acceptEachGap);
+            case LIST_TIMERS -> groups.withAny(random, effects::listTimers);
+            case DROP_EVENTS -> groups.withAny(random, group -> effects.dropEvents(group, random));
+        };
+    }
+
+    private void audit() {
+        waiting.untilNone("the end of all requests", () -> open.get() == 0 ? List.of() : List.of(open));
+        List<String> findings = List.of();
+        for (int audits = 0; audits == 0 || (audits < AUDITS && !findings.isEmpty()); audits++) {
+            waiting.pause(10);
+            waiting.untilNone("carrying out all effects", () -> {
+                effects.acceptGaps();
+                return effects.pending();
+            });
+            for (String group : groups.existing()) {
+                waiting.call(
+                        "reading " + group,
+                        () -> business.read(fleet.client(), group).thenApply(state -> true));
+            }
+            findings = business.audit();
+        }
+        Waiting.requireNone(business.findings());
+        Waiting.requireNone(findings);
+        waiting.untilNone(
+                "running all replicas",
+                () -> fleet.sightings().stream()
+                        .filter(Fleet.Sighting::hasStopped)
+                        .toList());
+        site.note("the audit has passed");
+    }
+
+    /** The operations that have taken place. */
+    public Set<Operation> performed() {
+        return performed;
+    }
+
+    public int requests() {
+        return requests.get();
+    }
+
+    public int answeredRequests() {
+        return answered.get();
+    }
+
+    @Override
+    public void close() {
+        waiting.close();
+        fleet.close();
+    }
+}

@@ -1,0 +1,211 @@
+package dev.coracle.testkit.internal.operations;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.HostClient;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.RaftStatus;
+import dev.coracle.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+
+/** The hosts of one cluster: what they are started with, and the operator's client of them. Thread-safe. */
+final class Fleet implements AutoCloseable {
+    private static final int REQUEST_TICKS = 100;
+
+    /** A replica as its host reports it. */
+    record Sighting(int machine, long host, GroupStatus status) {
+        boolean hasStopped() {
+            return status.state() == GroupStatus.State.STOPPED;
+        }
+
+        String problem() {
+            return status.problem().orElse("");
+        }
+    }
+
+    private record Place(int machine, String group) {}
+
+    private final Site site;
+    private final Business business;
+    private final Waiting waiting;
+    private final List<String> skips = new CopyOnWriteArrayList<>();
+    private final Map<Integer, UnaryOperator<RaftHostBuilder>> modes = new ConcurrentHashMap<>();
+    private final Map<Place, World.Replica> replicas = new ConcurrentHashMap<>();
+    private final Set<World.Replica> damaged = ConcurrentHashMap.newKeySet();
+    private volatile Release release = new Release(0, 0, 0);
+    private volatile HostClient client;
+
+    Fleet(Site site, Business business, Waiting waiting) {
+        this.site = site;
+        this.business = business;
+        this.waiting = waiting;
+        client = openClient();
+    }
+
+    private HostClient openClient() {
+        return HostClient.builder()
+                .addresses(addresses())
+                .requestTimeout(requestTimeout())
+                .open(site.world());
+    }
+
+    Duration requestTimeout() {
+        return site.tick().multipliedBy(REQUEST_TICKS);
+    }
+
+    List<Integer> machines() {
+        return IntStream.range(0, site.machines()).boxed().toList();
+    }
+
+    List<String> addresses() {
+        return machines().stream().map(site::address).toList();
+    }
+
+    HostClient client() {
+        return client;
+    }
+
+    Release release() {
+        return release;
+    }
+
+    /** Sets what hosts run from their next {@link #restart} on. */
+    void setRelease(Release next) {
+        release = next;
+    }
+
+    void addSkip(String entry) {
+        skips.add(entry);
+    }
+
+    /** Starts all hosts as the first members of a cluster. */
+    void found() {
+        List<Member> members = machines().stream()
+                .map(machine -> Member.voter(machine + 1, site.address(machine)))
+                .toList();
+        machines().forEach(machine -> start(machine, builder -> builder.members(members)));
+        machines().forEach(this::awaitReady);
+    }
+
+    /** @param replaces the id of a lost host, or 0 */
+    void join(int machine, long replaces) {
+        String[] others = machines().stream()
+                .filter(other -> other != machine)
+                .map(site::address)
+                .toArray(String[]::new);
+        start(
+                machine,
+                builder -> replaces == 0
+                        ? builder.join(others)
+                        : builder.join(others).replaces(replaces));
+        awaitReady(machine);
+    }
+
+    void start(int machine, UnaryOperator<RaftHostBuilder> mode) {
+        modes.put(machine, mode);
+        Release deployed = release;
+        List<String> skipped = List.copyOf(skips);
+        site.note("machine " + machine + " starts " + deployed + ", and skips " + skipped);
+        site.start(
+                machine,
+                world -> {
+                    RaftHostBuilder builder = RaftHost.builder()
+                            .raftAddress(site.address(machine))
+                            .dataDirectory(site.directory(machine))
+                            .segmentBytes(1 << 18)
+                            .tickInterval(site.tick())
+                            .heartbeatTicks(3)
+                            .requestTimeout(requestTimeout())
+                            .applicationVersion(deployed.version());
+                    skipped.forEach(builder::skipEntry);
+                    business.configure(builder, deployed);
+                    return mode.apply(builder).start(world);
+                },
+                (replica, started) -> {
+                    replicas.put(new Place(machine, replica.group()), replica);
+                    business.onReplica(replica, started, damaged.contains(replica));
+                });
+    }
+
+    void restart(int machine) {
+        waiting.get(site.stop(machine));
+        start(machine, Objects.requireNonNull(modes.get(machine)));
+    }
+
+    void awaitReady(int machine) {
+        waiting.untilNone("the start of machine " + machine, () -> {
+            RaftStatus status =
+                    waiting.get(site.within(machine, host -> host.memberStatus().join()));
+            return status.isReady() ? List.of() : List.of(status);
+        });
+    }
+
+    void stopAll() {
+        machines().stream().map(site::stop).toList().forEach(waiting::get);
+    }
+
+    /** Gives up the stopped cluster and its client. */
+    void wipeAll() {
+        machines().forEach(site::wipe);
+        damaged.clear();
+        HostClient old = client;
+        client = openClient();
+        old.close();
+    }
+
+    long idOf(int machine) {
+        return waiting.call("asking machine " + machine + " for its id", () -> site.within(machine, RaftHost::id));
+    }
+
+    /** The replicas on the hosts that answer. */
+    List<Sighting> sightings() {
+        List<Sighting> found = new ArrayList<>();
+        for (int machine : machines()) {
+            HostStatus status = waiting.get(client.status(Member.voter(1, site.address(machine)))
+                    .exceptionally(silence -> new HostStatus(0, List.of(), List.of())));
+            status.groups().forEach(group -> found.add(new Sighting(machine, status.id(), group)));
+        }
+        return found;
+    }
+
+    List<Sighting> sightings(String group) {
+        return sightings().stream()
+                .filter(each -> each.status.name().equals(group))
+                .toList();
+    }
+
+    /** Makes a replica fail from its next start on. */
+    void damage(Sighting replica) {
+        damaged.add(Objects.requireNonNull(replicas.get(new Place(replica.machine, replica.status.name()))));
+    }
+
+    /** Spares the damaged replicas of a group that have not started again yet. */
+    void endDamage(String group) {
+        damaged.removeIf(replica -> replica.group().equals(group));
+    }
+
+    /** Waits until each group has all its replicas, and none moves. */
+    void awaitPlacement() {
+        waiting.untilNone("placement", () -> {
+            PlacementStatus status = waiting.get(client.placement());
+            return status.isSettled() ? List.of() : List.of(status.moving(), status.planned(), status.obstacles());
+        });
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

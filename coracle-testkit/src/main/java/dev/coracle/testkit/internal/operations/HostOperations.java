@@ -1,0 +1,65 @@
+package dev.coracle.testkit.internal.operations;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.MemberChanges;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Drains, removes and replaces hosts. Each operation tells whether it has taken place. */
+record HostOperations(Site site, Fleet fleet, Groups groups, Waiting waiting) {
+    boolean pauseMoves(SplittableRandom random) {
+        return groups.with(List.of(Groups.HOSTS), () -> {
+            waiting.call("pause-moves", () -> fleet.client().pauseMoves());
+            waiting.pause(random.nextInt(40));
+            waiting.call("resume-moves", () -> fleet.client().resumeMoves());
+            return true;
+        });
+    }
+
+    boolean drain(int machine) {
+        return groups.with(List.of(Groups.HOSTS), () -> {
+            long id = fleet.idOf(machine);
+            waiting.call("drain " + id, () -> fleet.client().drain(id));
+            try (ClusterClient cluster = ClusterClient.builder()
+                    .addresses(fleet.addresses())
+                    .requestTimeout(fleet.requestTimeout())
+                    .open(site.world())) {
+                waiting.call(
+                        "promote " + id,
+                        () -> cluster.change(MemberChanges.none().promote(id)));
+            }
+            return true;
+        });
+    }
+
+    /** A new host then joins on its machine. */
+    boolean remove(int machine) {
+        return groups.with(List.of(Groups.HOSTS), () -> {
+            long id = fleet.idOf(machine);
+            waiting.call("remove " + id, () -> fleet.client().remove(id));
+            waiting.get(site.stop(machine));
+            site.wipe(machine);
+            fleet.join(machine, 0);
+            return true;
+        });
+    }
+
+    /** A group that is restored or recovered has only one replica at first, so none is meanwhile. */
+    boolean replaceLost(int machine, boolean removesFirst) {
+        return groups.withEverything(() -> {
+            long id = fleet.idOf(machine);
+            fleet.awaitPlacement();
+            waiting.untilNone(
+                    "can-stop " + id,
+                    () -> waiting.get(fleet.client().canStop(id)).newVolumeRefusals());
+            waiting.get(site.stop(machine));
+            site.wipe(machine);
+            if (removesFirst) {
+                waiting.call("remove --lost " + id, () -> fleet.client().removeLost(id));
+            }
+            fleet.join(machine, removesFirst ? 0 : id);
+            fleet.awaitPlacement();
+            return true;
+        });
+    }
+}

@@ -1,0 +1,140 @@
+package dev.coracle.testkit.internal.operations;
+
+import dev.coracle.GroupRecovery;
+import dev.coracle.Raft;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/** Stops or damages replicas of a group that the caller has claimed, and mends them. Each operation tells whether it has taken place. */
+record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
+    /** A short outage of some or all replicas lets messages to the group wait. */
+    boolean restart(String group, SplittableRandom random) {
+        soundReplicas(group, random).stream().limit(1 + random.nextInt(3)).forEach(this::close);
+        waiting.pause(random.nextInt(30));
+        mend(group);
+        return true;
+    }
+
+    /** Stops all replicas, until the group is restored. */
+    void stop(String group, SplittableRandom random) {
+        soundReplicas(group, random).forEach(this::close);
+        waiting.pause(random.nextInt(40));
+    }
+
+    boolean repair(String group, SplittableRandom random) {
+        damage(soundReplicas(group, random).subList(0, 1));
+        return mend(group).contains(Operation.REPAIR);
+    }
+
+    boolean recover(String group, SplittableRandom random) {
+        List<Fleet.Sighting> replicas = soundReplicas(group, random);
+        if (random.nextBoolean()) {
+            // The survivor then lacks acknowledged commands.
+            close(replicas.get(2));
+            waiting.pause(random.nextInt(20));
+        }
+        damage(replicas.subList(0, 2));
+        return mend(group).contains(Operation.RECOVER);
+    }
+
+    /** Gives a machine a fresh copy in the place of its replica, if it has one, and lets no member replay the log so far. */
+    void renew(String group, int machine, SplittableRandom random) {
+        for (Fleet.Sighting replica : soundReplicas(group, random)) {
+            if (replica.machine() == machine) {
+                fleet.damage(replica);
+                waiting.call("snapshot of " + group, () -> fleet.client().snapshot(group, replica.host()));
+                close(replica);
+            }
+        }
+        mend(group);
+        waiting.insist(
+                "snapshots of " + group,
+                () -> soundReplicas(group, random).stream()
+                        .map(replica -> waiting.get(fleet.client().snapshot(group, replica.host())))
+                        .toList());
+    }
+
+    /** Waits until the group has three replicas that run and vote, and returns them in any order. */
+    private List<Fleet.Sighting> soundReplicas(String group, SplittableRandom random) {
+        List<Fleet.Sighting> replicas = waiting.insist("finding the replicas of " + group, () -> {
+            List<Fleet.Sighting> found = fleet.sightings(group);
+            if (!isSound(found)) {
+                throw new IOException(found.toString());
+            }
+            return new ArrayList<>(found);
+        });
+        Collections.rotate(replicas, random.nextInt(3));
+        return replicas;
+    }
+
+    private static boolean isSound(List<Fleet.Sighting> replicas) {
+        List<Long> hosts = replicas.stream().map(Fleet.Sighting::host).sorted().toList();
+        return hosts.size() == 3
+                && replicas.stream()
+                        .map(Fleet.Sighting::status)
+                        .allMatch(status ->
+                                status.leader() != 0 && status.voters().equals(hosts));
+    }
+
+    private void close(Fleet.Sighting replica) {
+        String group = replica.status().name();
+        waiting.attempt(
+                "close " + group + " on " + replica.host(),
+                () -> site.within(replica.machine(), host -> {
+                    host.replica(group).ifPresent(Raft::close);
+                    return true;
+                }));
+    }
+
+    /** A replica on the heap reads its state only from a snapshot. */
+    private void damage(List<Fleet.Sighting> replicas) {
+        for (Fleet.Sighting replica : replicas) {
+            waiting.attempt(
+                    "snapshot on " + replica.host(),
+                    () -> fleet.client().snapshot(replica.status().name(), replica.host()));
+        }
+        replicas.forEach(fleet::damage);
+        replicas.forEach(this::close);
+    }
+
+    /** Does what the manual says until the group is sound, and returns what that took. */
+    private Set<Operation> mend(String group) {
+        Set<Operation> done = EnumSet.noneOf(Operation.class);
+        waiting.untilNone("mending " + group, () -> {
+            List<Fleet.Sighting> replicas = fleet.sightings(group);
+            List<Long> failed = replicas.stream()
+                    .filter(Fleet.Sighting::hasStopped)
+                    .map(Fleet.Sighting::host)
+                    .filter(host -> !waiting.attempt(
+                            "restart " + group + " on " + host,
+                            () -> fleet.client().restart(group, host)))
+                    .toList();
+            if (!failed.isEmpty() && maybeRecover(group)) {
+                done.add(Operation.RECOVER);
+            } else if (!failed.isEmpty()
+                    && replicas.stream().anyMatch(each -> each.status().leader() != 0)
+                    && waiting.attempt("repair " + group, () -> fleet.client().repair(group, failed.get(0)))) {
+                done.add(Operation.REPAIR);
+            }
+            return isSound(replicas) ? List.of() : List.of(replicas);
+        });
+        fleet.endDamage(group);
+        reports.afterChange(group);
+        return done;
+    }
+
+    private boolean maybeRecover(String group) {
+        CompletableFuture<GroupRecovery> plan = fleet.client().planRecovery(group);
+        if (!waiting.attempt("planning the recovery of " + group, () -> plan)) {
+            return false;
+        }
+        reports.beforeChange(group, new Change.Recovery(plan.join().lastIndex()));
+        return waiting.attempt(plan.join().text(), () -> fleet.client().recover(group, reports::onLastEvent));
+    }
+}

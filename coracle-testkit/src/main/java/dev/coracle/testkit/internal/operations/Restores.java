@@ -1,0 +1,158 @@
+package dev.coracle.testkit.internal.operations;
+
+import dev.coracle.GroupRestore;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StartException;
+import dev.coracle.StoppedHost;
+import dev.coracle.node.StorageException;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import java.io.IOException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+
+/** Each kind of restore. Each operation tells whether it has taken place. */
+record Restores(
+        Site site, Fleet fleet, Groups groups, Waiting waiting, Backups backups, Repairs repairs, Business business) {
+    /** Replaces one group, or brings a deleted one back. */
+    boolean group(SplittableRandom random) {
+        backups.takeFirst(random);
+        String name = Groups.any(random.nextBoolean() ? groups.inUse() : business.tenants(), random);
+        return groups.with(List.of(name), () -> {
+            Backup backup = backups.choose(random);
+            return one(
+                    name,
+                    new Change.Restore(backup, name, random.nextBoolean(), false),
+                    () -> GroupRestore.ofHosts(backup.in()).only(name).onLastEvent(business.reports()::onLastEvent));
+        });
+    }
+
+    /** Restores a group beside its original, from a backup of all groups or of that one. */
+    boolean copy(SplittableRandom random) {
+        backups.takeFirst(random);
+        String source = Groups.any(groups.inUse(), random);
+        return groups.with(List.of(Groups.COPY, source), () -> {
+            boolean isAlone = random.nextBoolean() && groups.existing().contains(source);
+            Backup backup = isAlone ? backups.ofGroup(source) : backups.choose(random);
+            boolean done = one(
+                    Groups.COPY,
+                    new Change.Restore(backup, source, random.nextInt(4) == 0, false),
+                    () -> isAlone
+                            ? GroupRestore.ofGroup(Groups.COPY, business.type(), backup.in())
+                            : GroupRestore.ofHosts(backup.in()).only(source).as(Groups.COPY));
+            waiting.pause(random.nextInt(30));
+            return done;
+        });
+    }
+
+    private boolean one(String name, Change.Restore change, Supplier<GroupRestore> request) {
+        business.reports().beforeChange(name, change);
+        boolean done = restore(request, change.publishes());
+        business.reports().afterChange(name);
+        return done;
+    }
+
+    /** Groups that are newer than the backup stay. */
+    boolean all(SplittableRandom random) {
+        backups.takeFirst(random);
+        return groups.with(groups.names(), () -> {
+            if (random.nextBoolean()) {
+                // Messages to that group are then on their way when their senders are replaced.
+                repairs.stop(Groups.any(business.declaredGroups(), random), random);
+            }
+            return replaceAll(backups.choose(random), random.nextBoolean());
+        });
+    }
+
+    private boolean replaceAll(Backup backup, boolean publishes) {
+        announce(backup, publishes);
+        boolean done = restore(
+                () -> GroupRestore.ofHosts(backup.in()).onLastEvent(business.reports()::onLastEvent), publishes);
+        groups.names().forEach(business.reports()::afterChange);
+        return done;
+    }
+
+    private void announce(Backup backup, boolean publishes) {
+        groups.names()
+                .forEach(name ->
+                        business.reports().beforeChange(name, new Change.Restore(backup, name, publishes, true)));
+    }
+
+    private boolean restore(Supplier<GroupRestore> request, boolean publishes) {
+        List<String> restored = waiting.insist("restore-groups", () -> {
+            GroupRestore restore = request.get().replacing();
+            try {
+                return fleet.client().restore(publishes ? restore.publishing() : restore);
+            } catch (IOException e) {
+                if (String.valueOf(e.getMessage()).contains("the backup has no group")) {
+                    return List.of();
+                }
+                throw e;
+            }
+        });
+        restored.forEach(groups::add);
+        return !restored.isEmpty();
+    }
+
+    boolean intoEmptyHosts(SplittableRandom random) {
+        backups.takeFirst(random);
+        return groups.withEverything(() -> {
+            Backup backup = backups.choose(random);
+            fleet.stopAll();
+            giveUpCluster(backup);
+            fleet.found();
+            awaitGroups();
+            return replaceAll(backup, random.nextBoolean());
+        });
+    }
+
+    boolean cluster(SplittableRandom random) {
+        backups.takeFirst(random);
+        return groups.withEverything(() -> {
+            fleet.stopAll();
+            return foundFrom(backups.choose(random), random.nextBoolean());
+        });
+    }
+
+    boolean stoppedHosts(SplittableRandom random) {
+        return groups.withEverything(() -> {
+            fleet.stopAll();
+            return foundFrom(backups.ofStoppedHosts(), random.nextBoolean());
+        });
+    }
+
+    private boolean foundFrom(Backup backup, boolean publishes) {
+        giveUpCluster(backup);
+        announce(backup, publishes);
+        StoppedHost.Source source = StoppedHost.Source.host(backup.in()).onLastEvent(business.reports()::onLastEvent);
+        try {
+            StoppedHost.restore(site.directory(0), site.offline(0), publishes ? source.publishing() : source);
+        } catch (IOException | StartException | StorageException e) {
+            throw new Violation(Invariant.BACKUP_COMPLETE, "a backup cannot be restored: " + e, e);
+        }
+        fleet.start(0, RaftHostBuilder::bootstrap);
+        fleet.awaitReady(0);
+        fleet.machines().stream().skip(1).forEach(machine -> fleet.join(machine, 0));
+        waiting.call("placement", () -> fleet.client().placement()).groups().forEach(group -> groups.add(group.name()));
+        awaitGroups();
+        groups.names().forEach(business.reports()::afterChange);
+        return true;
+    }
+
+    private void giveUpCluster(Backup backup) {
+        fleet.wipeAll();
+        backups.keepOnly(backup);
+        groups.existing().stream()
+                .filter(name -> !business.declaredGroups().contains(name))
+                .forEach(groups::remove);
+        business.reports().onClusterLost(backup);
+    }
+
+    private void awaitGroups() {
+        groups.existing()
+                .forEach(name -> waiting.call(
+                        "the start of " + name,
+                        () -> fleet.client().effects(name).status()));
+    }
+}

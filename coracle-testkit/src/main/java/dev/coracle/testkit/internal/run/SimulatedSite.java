@@ -1,0 +1,260 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.RaftHost;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.node.StorageException;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.fault.DiskFaults;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.fault.NetworkFaults;
+import dev.coracle.testkit.internal.fault.ProcessFaults;
+import dev.coracle.testkit.internal.operations.Site;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.HostObserver;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Simulated machines, with a supervisor that restarts hosts, and with the faults that lose no synced data. */
+final class SimulatedSite implements Site {
+    private static final List<Fault> FAULTS = List.of(
+            Fault.POWER,
+            Fault.POWER_IN_WRITE,
+            Fault.KILL,
+            Fault.SLOW_MACHINE,
+            Fault.SLOW_SNAPSHOTS,
+            Fault.PAUSE,
+            Fault.ISOLATE,
+            Fault.PARTITION,
+            Fault.SLOW_DISK,
+            Fault.HANGING_DISK,
+            Fault.ONE_WAY,
+            Fault.FLAP,
+            Fault.RESETS,
+            Fault.SLOW_LINK,
+            Fault.SLOW_NETWORK,
+            Fault.BAD_NETWORK);
+
+    private record Service(Program program, BiConsumer<World.Replica, StateMachine<?, ?>> onReplica)
+            implements HostObserver {
+        @Override
+        public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
+                World.Replica replica, StateMachine<C, R> machine) {
+            onReplica.accept(replica, machine);
+            return machine;
+        }
+    }
+
+    private final Processes processes;
+    private final SimProcess operator;
+    private final FaultTimer timer;
+    private final Plan plan;
+    private final SplittableRandom random;
+    private final List<Fault> faults;
+    private final Map<Integer, Service> services = new HashMap<>();
+    private final Map<Integer, RaftHost> running = new HashMap<>();
+    private final Map<Fault, Integer> injected = new EnumMap<>(Fault.class);
+    private final BitSet injectedNumbers = new BitSet();
+    private boolean isFaulty;
+
+    SimulatedSite(Processes processes, SeedRun.Options options, SplittableRandom random) {
+        this.processes = processes;
+        this.random = random;
+        plan = options.plan();
+        timer = new FaultTimer(processes);
+        faults = FAULTS.stream()
+                .filter(fault -> random.nextBoolean() && options.faults().contains(fault))
+                .toList();
+        // A host can only be drained if three others remain.
+        while (processes.hosts() < Math.max(4, options.hosts())) {
+            Host host = processes.host(processes.addHost());
+            host.synchronizeCalendar();
+            host.setUsualSnapshotTime(Timing.ELECTION_NANOS / 2);
+        }
+        operator = processes.bootClient();
+        operator.host().synchronizeCalendar();
+        injectLater(0, random.split());
+    }
+
+    private void injectLater(int number, SplittableRandom times) {
+        processes.after(Duration.ofNanos(times.nextLong(10 * Timing.ELECTION_NANOS)), () -> {
+            SplittableRandom draws = times.split();
+            int machine = draws.nextInt(machines());
+            if (isFaulty && !faults.isEmpty() && plan.hasFault(number) && services.containsKey(machine)) {
+                Fault fault = faults.get(draws.nextInt(faults.size()));
+                note("fault " + number + ": " + fault + " on machine " + machine);
+                inject(fault, machine, draws);
+                injected.merge(fault, 1, Integer::sum);
+                injectedNumbers.set(number);
+            }
+            injectLater(number + 1, times);
+        });
+    }
+
+    private void inject(Fault fault, int machine, SplittableRandom draws) {
+        NetworkFaults network = new NetworkFaults(processes, timer);
+        switch (fault) {
+            case POWER, POWER_IN_WRITE, KILL, SLOW_MACHINE, SLOW_SNAPSHOTS ->
+                new ProcessFaults(processes, timer, false).inject(fault, machine, draws);
+            case SLOW_DISK, HANGING_DISK -> new DiskFaults(processes, timer).inject(fault, machine, draws);
+            case PAUSE -> processes.pause(machine, Duration.ofNanos(draws.nextLong(5 * Timing.ELECTION_NANOS)));
+            case ISOLATE -> {
+                processes.isolate(machine);
+                timer.repairLater(draws, processes::mend);
+            }
+            case PARTITION -> {
+                network.partition(draws);
+                timer.repairLater(draws, processes::mend);
+            }
+            default -> network.inject(fault, machine, draws);
+        }
+    }
+
+    Map<Fault, Integer> injected() {
+        return injected;
+    }
+
+    BitSet injectedNumbers() {
+        return injectedNumbers;
+    }
+
+    @Override
+    public int machines() {
+        return processes.hosts();
+    }
+
+    @Override
+    public String address(int machine) {
+        return processes.address(machine);
+    }
+
+    @Override
+    public Path directory(int machine) {
+        return MemberFiles.DIRECTORY;
+    }
+
+    @Override
+    public Duration tick() {
+        return Timing.TICK;
+    }
+
+    @Override
+    public World world() {
+        return operator.world();
+    }
+
+    @Override
+    public void spawn(Runnable code) {
+        operator.start(code);
+    }
+
+    @Override
+    public void start(int machine, Program program, BiConsumer<World.Replica, StateMachine<?, ?>> onReplica) {
+        processes.kill(machine);
+        services.put(machine, new Service(program, onReplica));
+        supervise(machine);
+    }
+
+    private void supervise(int machine) {
+        Service service = services.get(machine);
+        if (service == null || processes.isUp(machine)) {
+            return;
+        }
+        processes.host(machine).disk().clearFault();
+        SimProcess process = processes.boot(processes.host(machine));
+        process.setHostObserver(service);
+        process.atEnd(() -> {
+            running.remove(machine);
+            processes.after(Duration.ofNanos(random.nextLong(3 * Timing.ELECTION_NANOS)), () -> supervise(machine));
+        });
+        Consumer<String> exit = reason -> {
+            note("machine " + machine + " exits: " + reason);
+            process.after(1_000_000, () -> processes.kill(machine));
+        };
+        process.start(() -> {
+            try {
+                RaftHost host = service.program.start(process.world());
+                running.put(machine, host);
+                var unused = host.stopped().thenApply(StopReason::text).thenAccept(exit);
+            } catch (StartException | StorageException e) {
+                exit.accept(e.toString());
+            }
+        });
+    }
+
+    @Override
+    public <T> CompletableFuture<T> within(int machine, Function<RaftHost, T> code) {
+        RaftHost host = running.get(machine);
+        if (host == null) {
+            return CompletableFuture.failedFuture(new IOException("the host does not run"));
+        }
+        CompletableFuture<T> result = new CompletableFuture<>();
+        SimProcess process = processes.process(machine);
+        process.atEnd(() -> result.completeExceptionally(new IOException("the host has ended")));
+        process.start(() -> {
+            try {
+                result.complete(code.apply(host));
+            } catch (RuntimeException e) {
+                result.completeExceptionally(e);
+            }
+        });
+        return result;
+    }
+
+    @Override
+    public CompletableFuture<?> stop(int machine) {
+        services.remove(machine);
+        CompletableFuture<Boolean> down = new CompletableFuture<>();
+        var unused = within(machine, host -> {
+                    host.close();
+                    return true;
+                })
+                .whenComplete((closed, failure) -> processes.after(Duration.ZERO, () -> {
+                    processes.kill(machine);
+                    down.complete(true);
+                }));
+        return down;
+    }
+
+    @Override
+    public World offline(int machine) {
+        processes.host(machine).disk().clearFault();
+        return processes.boot(processes.host(machine)).world();
+    }
+
+    @Override
+    public void wipe(int machine) {
+        processes.kill(machine);
+        processes.host(machine).replaceDisk();
+    }
+
+    @Override
+    public void setFaulty(boolean faulty) {
+        isFaulty = faulty;
+        processes.endFaults();
+    }
+
+    @Override
+    public void note(String line) {
+        processes.note(line);
+    }
+}

@@ -1,0 +1,37 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.Mutant;
+import java.util.List;
+
+/** The bugs that are planted where effects meet deployments, backups and restores. The bank's one rule must find them. */
+final class BankBugs {
+    private static final String RULE = "LOSSES_ARE_REPORTED";
+
+    static final List<Mutant> ALL = List.of(
+            new Mutant(
+                    "a release with other effects goes unnoticed",
+                    RULE,
+                    "internal/effects/state/ChangeDetector.java",
+                    "if (!agrees) {",
+                    "if (false) {"),
+            new Mutant(
+                    "a backup misses a group that is created meanwhile",
+                    RULE,
+                    "internal/backup/ConsistentBackup.java",
+                    "return selection.headOf(catalogue);",
+                    "return selection.headOf(catalogue.deleted() == first.deleted() ? first : catalogue);"),
+            new Mutant(
+                    "a copy is not held",
+                    RULE,
+                    "internal/effects/leader/BeginProposer.java",
+                    "!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)",
+                    "false"),
+            new Mutant(
+                    "a recovery forgets the skipped entries",
+                    RULE,
+                    "internal/state/SkipFiles.java",
+                    "entry.index() > commit",
+                    "true"));
+
+    private BankBugs() {}
+}

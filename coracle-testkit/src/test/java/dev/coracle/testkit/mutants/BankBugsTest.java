@@ -1,0 +1,19 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.KnownFinds;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+
+/** Plants each of the {@link BankBugs}, and runs seeds until one shows it. */
+@Tag("long")
+@Tag("background")
+class BankBugsTest {
+    @TestFactory
+    Stream<DynamicTest> isFoundByItsInvariant() {
+        return BankBugs.ALL.stream()
+                .filter(KnownFinds::isHunted)
+                .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
+    }
+}
