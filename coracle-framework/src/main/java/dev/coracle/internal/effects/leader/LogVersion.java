@@ -28,7 +28,7 @@ public final class LogVersion {
     private final EffectThread worker;
     private final Prerequisite upToDate;
 
-    /** The highest version of the application that the log may need. A single member's log has it anyway, and a service has no use for it. */
+    /** The highest version of the application that the log may need. A single member's log has it anyway. */
     private final int ownApplication;
 
     /** Whether the founders have proven to be of an earlier release, so that only an operator may require level 8. */
@@ -55,7 +55,7 @@ public final class LogVersion {
         this.gate = gate;
         this.proposals = proposals;
         this.worker = worker;
-        ownApplication = settings.group.isEmpty() || settings.service != null ? 0 : settings.applicationVersion;
+        ownApplication = settings.group.isEmpty() ? 0 : settings.applicationVersion;
         upToDate = new Prerequisite(
                 proposals,
                 timer,
