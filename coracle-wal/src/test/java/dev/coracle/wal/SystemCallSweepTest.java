@@ -115,9 +115,6 @@ final class SystemCallSweepTest {
         Process process = new ProcessBuilder(
                         "strace",
                         "-f",
-                        // Stops the process only at the traced calls, which is much faster. No signal can be injected
-                        // that way.
-                        injection.startsWith("signal") ? "-f" : "--seccomp-bpf",
                         "-qq",
                         "-o",
                         trace.toString(),
