@@ -73,6 +73,8 @@ class ReleasedPlacementTest {
                     .founders(Arrays.copyOfRange(arguments, 2, arguments.length))
                     .start();
             try (host) {
+                host.awaitLeaders(Duration.ofSeconds(60)).join();
+                System.out.println("ready");
                 System.in.transferTo(OutputStream.nullOutputStream());
             }
         }
@@ -101,7 +103,10 @@ class ReleasedPlacementTest {
     private Process startOld(Path release) throws IOException {
         processes.add(Released.start(
                 release, Old.class, folder.resolve("host0").toString(), addresses.get(0), addresses.get(0)));
-        return processes.get(processes.size() - 1);
+        Process old = processes.get(processes.size() - 1);
+        // Until its groups exist, it tells clients that there are none. A host that cannot start ends without a line.
+        var unused = old.inputReader(StandardCharsets.UTF_8).readLine();
+        return old;
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
