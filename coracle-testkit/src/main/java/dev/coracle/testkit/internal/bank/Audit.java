@@ -94,11 +94,14 @@ final class Audit implements Reports {
     public synchronized void onDeleted(String group, @Nullable EffectsStatus dropped) {
         List<EffectsStatus.Backlog> backlogs = dropped == null ? List.of() : dropped.backlogs();
         deleted.add(new Deleted(ledger.onDeleted(group), backlogs, dropped == null ? 0 : dropped.timers()));
+        transfers.onMessagesDropped(
+                group, addressee -> backlogs.stream().anyMatch(backlog -> addressee.startsWith(backlog.name())));
         backlogs.forEach(backlog -> beforeDrop(group, backlog.name(), backlog.oldest(), backlog.newest()));
     }
 
     @Override
     public synchronized void onDeletedInDoubt(String group) {
+        transfers.onMessagesDropped(group, addressee -> true);
         ledger.onDeleted(group);
     }
 

@@ -11,6 +11,11 @@ public record Payment(int number, String to, int cents, int bug) {
         return "order " + number;
     }
 
+    /** Whether the recipient refuses or may skip it. Neither leaves a line in its journal. */
+    boolean mayReturn() {
+        return isUnwanted() || bug > 0;
+    }
+
     /** Whether the recipient refuses it. */
     boolean isUnwanted() {
         return cents % 10 == 0;

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Checks that each debit has exactly one credit or refund, unless a report has named it. Guarded by the {@link Audit}. */
@@ -16,6 +17,9 @@ final class Transfers {
 
     /** The debits that lie in a reported gap. */
     private final Set<Booking> inGaps = new HashSet<>();
+
+    /** The debits whose returns a deletion may have dropped, as it has said. */
+    private final Set<Booking> droppedReturns = new HashSet<>();
 
     Transfers(Ledger ledger, Findings findings) {
         this.findings = findings;
@@ -28,7 +32,7 @@ final class Transfers {
         settlements().forEach((debit, settlements) -> {
             Life author = ledger.authorOf(debit);
             Payment payment = debit.payment();
-            boolean mayReturn = payment.isUnwanted() || payment.bug() > 0;
+            boolean mayReturn = payment.mayReturn();
             boolean isNamed = (author.name.equals(sender) && payment.to().equals(recipient))
                     || (mayReturn
                             && author.name.equals(recipient)
@@ -39,6 +43,19 @@ final class Transfers {
                     && settlements.stream().filter(present::contains).count() == 1;
             if (isNamed && !onlyWaits && !isSettled) {
                 inGaps.add(debit);
+            }
+        });
+    }
+
+    /** The messages that a deletion drops may be the returns of payments to its group. */
+    void onMessagesDropped(String group, Predicate<String> isAddressee) {
+        Set<Booking> present = presentLines();
+        settlements().forEach((debit, settlements) -> {
+            if (debit.payment().mayReturn()
+                    && debit.payment().to().equals(group)
+                    && isAddressee.test(ledger.authorOf(debit).name)
+                    && settlements.stream().noneMatch(present::contains)) {
+                droppedReturns.add(debit);
             }
         });
     }
@@ -68,8 +85,10 @@ final class Transfers {
         if (!isPresent) {
             return now.isEmpty() || (now.size() == 1 && !now.get(0).isRefund() && ledger.isOfClosedAccount(debit));
         } else if (now.isEmpty()) {
-            return ever.stream()
-                    .anyMatch(line -> !line.isRefund() && (ledger.isOfClosedAccount(line) || ledger.wasDeleted(line)));
+            return droppedReturns.contains(debit)
+                    || ever.stream()
+                            .anyMatch(line ->
+                                    !line.isRefund() && (ledger.isOfClosedAccount(line) || ledger.wasDeleted(line)));
         }
         // A deleted recipient that had applied the message may have been restored.
         return now.size() == 1
@@ -84,8 +103,7 @@ final class Transfers {
         return life.journal.stream()
                 .filter(line -> line.kind() == Booking.Kind.DEBIT
                         && ledger.authorOf(line).equals(life)
-                        && !line.payment().isUnwanted()
-                        && line.payment().bug() == 0
+                        && !line.payment().mayReturn()
                         && Objects.requireNonNull(settlements.get(line)).isEmpty())
                 .toList();
     }

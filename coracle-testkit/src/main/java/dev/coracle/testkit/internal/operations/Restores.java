@@ -55,9 +55,13 @@ record Restores(
 
     /** Groups that are newer than the backup stay. */
     boolean all(SplittableRandom random) {
+        boolean followsOutage = random.nextBoolean();
+        if (followsOutage) {
+            backups.take(random);
+        }
         backups.takeFirst(random);
         return groups.with(groups.names(), () -> {
-            if (random.nextBoolean()) {
+            if (followsOutage) {
                 // Messages to that group are then on their way when their senders are replaced.
                 repairs.stop(Groups.any(business.declaredGroups(), random), random);
             }
