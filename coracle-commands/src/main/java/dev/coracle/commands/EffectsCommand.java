@@ -22,6 +22,8 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:it is done", "1:a group does not answer, or refuses", "2:wrong arguments"})
 final class EffectsCommand extends ClusterOperations.Operation {
+    private static final int MAX_SEARCHES = 5;
+
     @Option(
             names = "--release",
             description =
@@ -107,6 +109,10 @@ final class EffectsCommand extends ClusterOperations.Operation {
     static void warnOfGaps(HostClient hosts, PrintWriter out) {
         try {
             GapReport report = RunningCluster.await(hosts.gaps());
+            // The new groups may still be electing their leaders.
+            for (int tries = 1; tries < MAX_SEARCHES && !report.problems().isEmpty(); tries++) {
+                report = RunningCluster.await(hosts.gaps());
+            }
             print(report, out);
             if (!report.gaps().isEmpty()) {
                 out.println(
