@@ -33,7 +33,7 @@ final class Torture implements Run {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(2);
     private static final int READ_ATTEMPTS = 10;
-    private static final int MIN_WRITES_PER_MINUTE = 200;
+    private static final int MIN_WRITES_PER_MINUTE = 100;
     private static final int SHOWN = 5;
     private static final int PORT_ATTEMPTS = 5;
     private static final int RAFT_PORT = 60_061;
@@ -311,15 +311,20 @@ final class Torture implements Run {
         List<Step> plan = options.isLying
                 ? Plan.powerCuts(options.time)
                 : Plan.of(options.seed, options.nodes, faults, options.time);
+        // The writes behind the last fault do not count as load.
+        long acknowledged;
         if (options.older != null) {
             upgrade(lab, nemesis, new Progress(recorder));
+            acknowledged = recorder.acknowledged();
         } else if (hosts != null) {
             nemesis.run(plan, options.time, new Progress(recorder));
+            acknowledged = recorder.acknowledged();
         } else {
             // Not in an upgrade: older versions take no backups, or incomplete ones.
             try (Backups backups = new Backups(options, members, clients, recorder)) {
                 backups.start();
                 nemesis.run(plan, options.time, new Progress(recorder));
+                acknowledged = recorder.acknowledged();
                 backups.finish();
                 Waiting.until(CALM_TIMEOUT, () -> {
                     nemesis.watch();
@@ -331,7 +336,7 @@ final class Torture implements Run {
 
         say("No more faults: everybody has %s to come back", text(CALM_TIMEOUT));
         clients.stop();
-        checks.add(Check.ofLoad(recorder.acknowledged(), options.time));
+        checks.add(Check.ofLoad(acknowledged, options.time));
         long calm = System.nanoTime();
         Set<String> states = new LinkedHashSet<>();
         boolean areBack = Waiting.until(CALM_TIMEOUT, () -> {

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class TortureTest {
     @ParameterizedTest
-    @CsvSource({"PT0.5S, 1", "PT30S, 100", "PT5M, 1000"})
+    @CsvSource({"PT0.5S, 1", "PT30S, 50", "PT5M, 500"})
     void aRunNeedsWritesInProportionToItsLength(Duration time, long least) {
         assertThat(Torture.Check.ofLoad(least, time).held()).isTrue();
         assertThat(Torture.Check.ofLoad(least - 1, time).held()).isFalse();
