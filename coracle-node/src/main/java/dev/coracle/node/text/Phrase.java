@@ -52,14 +52,17 @@ public enum Phrase {
         this.words = words;
     }
 
+    /** The words, for whoever writes the text. */
     public String words() {
         return words;
     }
 
+    /** Whether a text has the words anywhere. */
     public boolean isIn(@Nullable String text) {
         return text != null && text.contains(words);
     }
 
+    /** Whether a text begins with the words. */
     public boolean begins(@Nullable String text) {
         return text != null && text.startsWith(words);
     }
