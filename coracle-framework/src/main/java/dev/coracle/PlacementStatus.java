@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.status.PlacementFigures;
 import java.util.List;
 
 /**
@@ -12,6 +13,7 @@ import java.util.List;
  * @param moving the moves that have begun
  * @param planned the next moves, at most one for each group
  * @param obstacles why groups are not where they should be, a sentence each
+ * @param details sizes, the progress of moves, and zones at risk
  */
 public record PlacementStatus(
         boolean paused,
@@ -19,12 +21,13 @@ public record PlacementStatus(
         List<Group> groups,
         List<Move> moving,
         List<Move> planned,
-        List<String> obstacles) {
+        List<String> obstacles,
+        PlacementDetails details) {
     /**
      * One host.
      *
      * @param id its id
-     * @param zone its {@link RaftHostBuilder#zone}; empty if it has none, or has not answered yet
+     * @param zone its {@link RaftHostBuilder#zone}; the last known one if it is silent. Empty if it has none, or nobody knows it
      * @param replicas how many it has, including those that are being moved there or away
      * @param leaders how many groups it leads
      * @param problem why it takes no further replicas; empty if it does
@@ -67,6 +70,17 @@ public record PlacementStatus(
         moving = List.copyOf(moving);
         planned = List.copyOf(planned);
         obstacles = List.copyOf(obstacles);
+    }
+
+    /** A status without details. */
+    public PlacementStatus(
+            boolean paused,
+            List<Host> hosts,
+            List<Group> groups,
+            List<Move> moving,
+            List<Move> planned,
+            List<String> obstacles) {
+        this(paused, hosts, groups, moving, planned, obstacles, PlacementFigures.NONE);
     }
 
     /** Whether no move is under way or planned, and nothing is in the way. */

@@ -8,7 +8,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Reads and validates untrusted bytes in the encoding of {@link ByteWriter}. */
 public final class ByteReader {
@@ -137,5 +139,14 @@ public final class ByteReader {
             elements.add(element.read(this));
         }
         return elements;
+    }
+
+    /** Reads a count, and that many keys, each followed by its value. */
+    public <K, V> Map<K, V> map(String field, Element<K> key, Element<V> value) throws MalformedException {
+        Map<K, V> entries = new LinkedHashMap<>();
+        for (int i = count(field, 1); i > 0; i--) {
+            entries.put(key.read(this), value.read(this));
+        }
+        return entries;
     }
 }

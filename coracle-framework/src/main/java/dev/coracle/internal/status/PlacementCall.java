@@ -39,6 +39,7 @@ public final class PlacementCall {
         writeList(all, status.moving(), PlacementCall::writeMove);
         writeList(all, status.planned(), PlacementCall::writeMove);
         writeList(all, status.obstacles(), (text, out) -> out.text(text));
+        PlacementFigures.write(status.details(), all);
         return all.toByteArray();
     }
 
@@ -61,7 +62,8 @@ public final class PlacementCall {
                         in -> new Group(in.text("name"), in.int32("replicas"), in.ids("hosts"), in.int64("leader"))),
                 readList(all, "moving", PlacementCall::readMove),
                 readList(all, "planned", PlacementCall::readMove),
-                readList(all, "obstacles", in -> in.text("obstacle")));
+                readList(all, "obstacles", in -> in.text("obstacle")),
+                all.hasMore() ? PlacementFigures.read(all) : PlacementFigures.NONE);
     }
 
     private static ByteWriter writeMove(Move move, ByteWriter out) {
