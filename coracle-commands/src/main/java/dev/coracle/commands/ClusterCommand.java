@@ -9,22 +9,13 @@ import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import dev.coracle.wal.shared.HostContents;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -73,7 +64,6 @@ import picocli.CommandLine.Spec;
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {
-    private static final int BACKUP_ATTEMPTS = 3;
 
     @Spec
     private CommandSpec spec;
@@ -89,7 +79,7 @@ public final class ClusterCommand implements Runnable {
     @Command(
             name = "backup",
             description = {
-                "Writes a backup of a running cluster, or of a member that does not run, to a file.",
+                "Writes a backup of a running cluster, or of a member that does not run, to a file or a pipe.",
                 "",
                 "That of a running cluster has everything that was acknowledged before, and holds up no command. That of hosts has all their groups, unless some are left out.",
             },
@@ -97,61 +87,22 @@ public final class ClusterCommand implements Runnable {
             versionProvider = Version.class,
             preprocessor = OptionsFromEnvironment.class,
             exitCodeListHeading = "%nExit status:%n",
-            exitCodeList = {"0:the file is complete", "1:there is no new file: the text says why", "2:wrong arguments"})
+            exitCodeList = {
+                "0:the backup is complete",
+                "1:there is no new file, or the stream is incomplete: the text says why",
+                "2:wrong arguments"
+            })
     int backup(
-            @Parameters(paramLabel = "FILE", description = "The backup; there must be no such file.") Path file,
+            @Parameters(
+                            paramLabel = "FILE",
+                            description = "The backup: a new file, a named pipe, or - for the standard output.")
+                    Path file,
             @ArgGroup(multiplicity = "1") Origin origin,
             @Mixin BackupOptions options) {
         return Work.run(spec, () -> {
-            write(file, origin, options);
-            spec.commandLine().getOut().printf("%s: %d bytes%n", file, Files.size(file));
+            new BackupTarget(spec, out -> origin.backup(out, options)).write(file, origin.directories.isEmpty());
             return ExitCode.OK;
         });
-    }
-
-    /** Writes a file that is there whole or not at all, and that the owner alone may read, as a data directory. */
-    private void write(Path file, Origin origin, BackupOptions options)
-            throws IOException, StartException, StorageException {
-        if (Files.exists(file)) {
-            throw new CommandFailedException(file + " is there: name another file, or move it away");
-        }
-        Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
-        if (!Files.isDirectory(folder)) {
-            throw new CommandFailedException("there is no folder " + folder);
-        }
-        Path unfinished = Files.createTempFile(folder, file.getFileName() + ".", ".tmp");
-        try {
-            fetch(unfinished, origin, options);
-            try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
-                channel.force(true);
-            }
-            Files.move(unfinished, file);
-            new FileDisk().syncDirectory(folder);
-        } finally {
-            Files.deleteIfExists(unfinished);
-        }
-    }
-
-    /** A member may fail in the middle. One that has met a damaged file then refuses at once, so that another is asked. */
-    private void fetch(Path file, Origin origin, BackupOptions options)
-            throws IOException, StartException, StorageException {
-        for (int attempt = 1; ; attempt++) {
-            Progress out =
-                    new Progress(Files.newOutputStream(file), spec.commandLine().getErr());
-            try (out) {
-                origin.backup(out, options);
-                return;
-            } catch (IOException e) {
-                boolean groupIsDown = Phrase.GROUP_DOWN.begins(e.getMessage());
-                if (!out.isIntactAndNotEmpty()
-                        || groupIsDown
-                        || !origin.directories.isEmpty()
-                        || attempt == BACKUP_ATTEMPTS) {
-                    throw e;
-                }
-                Work.note(spec, "the backup begins again: " + e.getMessage());
-            }
-        }
     }
 
     /** What a backup is made of. */
@@ -292,7 +243,7 @@ public final class ClusterCommand implements Runnable {
             exitCodeList = {"0:the directory holds the member", "1:it does not: the text says why", "2:wrong arguments"
             })
     int restore(
-            @Parameters(paramLabel = "FILE", description = "The backup.") Path file,
+            @Parameters(paramLabel = "FILE", description = BackupInput.DESCRIPTION) Path file,
             @Option(
                             names = {"--data-dir", "--data-directory"},
                             paramLabel = "DIR",
@@ -301,8 +252,10 @@ public final class ClusterCommand implements Runnable {
                     Path directory,
             @Mixin Continuation options) {
         return Work.run(spec, () -> {
-            try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-                if (isOfHosts(in)) {
+            RestoreUndo undo = new RestoreUndo(directory);
+            BackupInput in = new BackupInput(file);
+            try (in) {
+                if (in.isOfHosts()) {
                     StoppedHost.Source backup = StoppedHost.Source.host(in)
                             .onLastEvent(spec.commandLine().getOut()::println);
                     StoppedHost.restore(
@@ -316,22 +269,15 @@ public final class ClusterCommand implements Runnable {
                         }
                     }
                 }
-            } catch (NoSuchFileException e) {
-                throw new CommandFailedException("there is no file " + file);
             } catch (IOException | StartException | StorageException e) {
-                throw new CommandFailedException(file + ": " + e.getMessage());
+                if (in.isStreamCutShort()) {
+                    undo.run();
+                }
+                throw in.failure(e);
             }
             spec.commandLine().getOut().println("done: start the member in " + directory + ", then let others join it");
             return ExitCode.OK;
         });
-    }
-
-    static boolean isOfHosts(InputStream backup) throws IOException {
-        byte[] magic = "CoraHost".getBytes(StandardCharsets.US_ASCII);
-        backup.mark(magic.length);
-        byte[] found = backup.readNBytes(magic.length);
-        backup.reset();
-        return Arrays.equals(found, magic);
     }
 
     @Command(

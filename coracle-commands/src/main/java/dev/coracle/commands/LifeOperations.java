@@ -5,12 +5,9 @@ import dev.coracle.GroupRecovery;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
 import dev.coracle.StoreRevisions;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +131,7 @@ final class LifeOperations {
             name = "restore-groups",
             description = "Restores groups from a backup into running hosts: all of them, or none.")
     static final class Restore extends GroupOperations.Operation {
-        @Parameters(paramLabel = "FILE", description = "The backup.")
+        @Parameters(paramLabel = "FILE", description = BackupInput.DESCRIPTION)
         private Path file = Path.of("");
 
         @Option(
@@ -161,8 +158,9 @@ final class LifeOperations {
 
         @Override
         int run(HostClient hosts, PrintWriter out) {
-            try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-                GroupRestore restore = ClusterCommand.isOfHosts(in) ? ofHosts(in) : ofGroup(in);
+            BackupInput in = new BackupInput(file);
+            try (in) {
+                GroupRestore restore = in.isOfHosts() ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
                 restore = restore.revisions(options.revisions()).onLastEvent(out::println);
                 List<String> restored = hosts.restore(options.publishes() ? restore.publishing() : restore);
@@ -177,10 +175,8 @@ final class LifeOperations {
                 warnOfPause(hosts, out);
                 EffectsCommand.warnOfGaps(hosts, out);
                 return 0;
-            } catch (NoSuchFileException e) {
-                throw new CommandFailedException("there is no file " + file);
             } catch (IOException e) {
-                throw new CommandFailedException(GroupTable.visible(file + ": " + e.getMessage()));
+                throw in.failure(e);
             }
         }
 
@@ -194,10 +190,10 @@ final class LifeOperations {
             return name == null ? chosen : chosen.as(name);
         }
 
-        private GroupRestore ofGroup(InputStream in) {
+        private GroupRestore ofGroup(BackupInput in) {
             if (name == null || type == null || !groups.isEmpty()) {
                 throw new CommandFailedException(
-                        file + " is no backup of hosts. That of one group needs --as and --type, and no --group");
+                        in.name() + " is no backup of hosts. That of one group needs --as and --type, and no --group");
             }
             return GroupRestore.ofGroup(name, type, in);
         }

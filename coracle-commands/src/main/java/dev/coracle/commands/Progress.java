@@ -21,6 +21,10 @@ final class Progress extends FilterOutputStream {
         this.listener = listener;
     }
 
+    long writtenBytes() {
+        return written;
+    }
+
     /** Tells whether something was written, and the last write has succeeded. */
     boolean isIntactAndNotEmpty() {
         return intact;

@@ -30,7 +30,6 @@ import dev.coracle.raft.EntryId;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -44,6 +43,8 @@ import java.util.function.Consumer;
 public final class LiveRestore {
     /** A fifth of the time for which the hosts keep what they have got. */
     private static final long RENEWAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private static final int SKIP_BYTES = 64 << 10;
 
     private final OperatorCalls calls;
     private final PendingRequests root;
@@ -85,19 +86,25 @@ public final class LiveRestore {
         if (!(CatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
             throw new IOException(hosts.address() + " has answered without a plan");
         }
-        int version = 0;
+        Version required = Version.NONE;
         try {
             SmallRevisions.requireStore(revisions, plan.declarations());
             terms.ask();
             Iterator<Founding> foundings = plan.foundings().iterator();
-            for (Iterator<Boolean> each = wanted.iterator(); foundings.hasNext(); ) {
-                Backup.Reader reader = new Backup.Reader(backups);
+            Iterator<Boolean> each = wanted.iterator();
+            while (foundings.hasNext()) {
                 if (each.next()) {
-                    version = Math.max(version, send(reader, foundings.next(), plan, publishes, revisions));
+                    required = required.max(
+                            send(new Backup.Reader(backups), foundings.next(), plan, publishes, revisions));
                 } else {
-                    reader.data().transferTo(OutputStream.nullOutputStream());
-                    reader.readEntries(entry -> {});
+                    skip(backups);
                 }
+            }
+            requireEnd(backups, each);
+            if (required.level() > Version.PLACEMENT.level()) {
+                // Any host may get a replica. The catalogue's command requires only its own level.
+                await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
+                        .thenApply(done -> true));
             }
             renew();
         } catch (IOException | StartException | StorageException e) {
@@ -113,7 +120,8 @@ public final class LiveRestore {
                 0,
                 RestoreStep.COMMIT
                         .to(0)
-                        .bytes(CatalogueCommand.CODEC.encode(new Found(plan.declarations(), plan.foundings(), version)))
+                        .bytes(CatalogueCommand.CODEC.encode(
+                                new Found(plan.declarations(), plan.foundings(), required.application())))
                         .int64(leftNanos()));
         lastEvents.forEach(listener);
         for (Founding founding : plan.foundings()) {
@@ -133,8 +141,31 @@ public final class LiveRestore {
         }
     }
 
-    /** Returns the application's version that the group requires. */
-    private int send(Backup.Reader reader, Founding founding, Found plan, boolean publishes, StoreRevisions revisions)
+    private void skip(InputStream backups) throws IOException, StorageException {
+        Backup.Reader reader = new Backup.Reader(backups);
+        InputStream data = reader.data();
+        while (data.skip(SKIP_BYTES) > 0) {
+            renewIfDue();
+        }
+        reader.readEntries(entry -> renewIfDue());
+    }
+
+    /** Reads the groups after the last wanted one, to refuse a stream that was cut short, and to let a pipe's writer finish. */
+    private void requireEnd(InputStream backups, Iterator<Boolean> unwanted) throws EOFException, StorageException {
+        try {
+            for (; unwanted.hasNext(); unwanted.next()) {
+                skip(backups);
+            }
+        } catch (EOFException e) {
+            throw e;
+        } catch (IOException e) {
+            // Damage here spares the wanted groups, whose checksums were right. The next renewal repeats a failed one.
+        }
+    }
+
+    /** Returns the version that the group requires. */
+    private Version send(
+            Backup.Reader reader, Founding founding, Found plan, boolean publishes, StoreRevisions revisions)
             throws IOException, StartException, StorageException {
         GroupTraits traits = plan.declarations().stream()
                 .filter(declared -> declared.name().equals(GroupNames.setOf(founding.group())))
@@ -142,9 +173,7 @@ public final class LiveRestore {
                 .orElseThrow()
                 .traits();
         SeedSender sender = new SeedSender(founding, request -> {
-            if (world.clock().nanoTime() - renewedNanos >= RENEWAL_NANOS) {
-                renew();
-            }
+            renewIfDue();
             call(founding.host(), request);
             List<Long> begun = keys.computeIfAbsent(founding.host(), host -> new ArrayList<>());
             if (!begun.contains(founding.seed().key())) {
@@ -159,12 +188,7 @@ public final class LiveRestore {
             throw new IOException(
                     "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
         }
-        if (restored.required().level() > Version.PLACEMENT.level()) {
-            // Any host may get a replica. The catalogue's command requires only its own level.
-            await(root.sendVoid(
-                            RequireVersionTask.ofOperator(restored.required().level(), 0))
-                    .thenApply(done -> true));
-        }
+
         EntryId last = group.found(
                 restored.last(),
                 Math.max(terms.above(founding), reader.head().timeMillis()),
@@ -180,7 +204,13 @@ public final class LiveRestore {
                         founding.group(),
                         plan.foundings().stream().map(Founding::group).toList())
                 .ifPresent(lastEvents::add);
-        return restored.required().application();
+        return restored.required();
+    }
+
+    private void renewIfDue() throws IOException {
+        if (world.clock().nanoTime() - renewedNanos >= RENEWAL_NANOS) {
+            renew();
+        }
     }
 
     private void renew() throws IOException {

@@ -1,0 +1,164 @@
+package dev.coracle.commands;
+
+import dev.coracle.StartException;
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.node.FileDisk;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
+import java.io.Console;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.UUID;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Where a backup goes: a new file, a named pipe, or the standard output. */
+final class BackupTarget {
+    private static final int FILE_ATTEMPTS = 3;
+
+    /** {@code S_IFMT} and {@code S_IFIFO} of stat(2). */
+    private static final int TYPE_MASK = 0xf000;
+
+    private static final int TYPE_PIPE = 0x1000;
+
+    private final CommandSpec command;
+    private final Source source;
+
+    /** Makes a backup. */
+    interface Source {
+        void writeTo(OutputStream out) throws IOException, StartException, StorageException;
+    }
+
+    BackupTarget(CommandSpec command, Source source) {
+        this.command = command;
+        this.source = source;
+    }
+
+    /** @param repeatable whether another attempt may succeed after one has failed halfway */
+    void write(Path path, boolean repeatable) throws IOException, StartException, StorageException {
+        if (path.toString().equals("-")) {
+            writeStandardOutput();
+        } else if (isPipe(path)) {
+            writeStream(path.toString(), Files.newOutputStream(path, StandardOpenOption.WRITE));
+        } else {
+            writeFile(path, repeatable ? FILE_ATTEMPTS : 1);
+            command.commandLine().getOut().printf("%s: %d bytes%n", path, Files.size(path));
+        }
+    }
+
+    private static boolean isPipe(Path path) throws IOException {
+        return Files.exists(path)
+                && path.getFileSystem().supportedFileAttributeViews().contains("unix")
+                && ((int) Files.getAttribute(path, "unix:mode") & TYPE_MASK) == TYPE_PIPE;
+    }
+
+    private void writeStandardOutput() throws IOException, StartException, StorageException {
+        if (isTerminal()) {
+            throw new CommandFailedException(
+                    "the standard output is a terminal, which would damage the backup: redirect it, and give docker, kubectl or ssh no -t");
+        }
+        PrintStream out = System.out;
+        // An application that mounts this command may log to the standard output.
+        System.setOut(System.err);
+        try {
+            writeStream("standard output", new CheckedOutput(out));
+        } finally {
+            System.setOut(out);
+        }
+    }
+
+    @SuppressWarnings("SystemConsoleNull") // Before Java 22, only a terminal has a console.
+    private static boolean isTerminal() {
+        Console console = System.console();
+        try {
+            return console != null
+                    && (boolean) Console.class.getMethod("isTerminal").invoke(console);
+        } catch (ReflectiveOperationException beforeJava22) {
+            return true;
+        }
+    }
+
+    /** Makes one attempt, since a stream cannot begin again. */
+    private void writeStream(String name, OutputStream stream) throws IOException, StartException, StorageException {
+        Progress out = new Progress(stream, command.commandLine().getErr());
+        try (out) {
+            source.writeTo(out);
+        } catch (IOException e) {
+            throw new IOException(name + " has got no complete backup: " + e.getMessage(), e);
+        }
+        Work.note(command, name + ": " + out.writtenBytes() + " bytes");
+    }
+
+    /** Writes a file that is there whole or not at all, and that the owner alone may read, as a data directory. */
+    private void writeFile(Path file, int attempts) throws IOException, StartException, StorageException {
+        if (Files.exists(file)) {
+            throw new CommandFailedException(file + " is there: name another file, or move it away");
+        }
+        Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        if (!Files.isDirectory(folder)) {
+            throw new CommandFailedException("there is no folder " + folder);
+        }
+        Disk disk = new FileDisk();
+        Path unfinished = folder.resolve(
+                file.getFileName() + "." + Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + ".tmp");
+        // SIGTERM runs no finally block.
+        unfinished.toFile().deleteOnExit();
+        try {
+            try (DiskFile created = disk.open(unfinished, Disk.Mode.CREATE_NEW)) {
+                fetch(unfinished, attempts);
+                created.sync();
+            }
+            Files.move(unfinished, file);
+            disk.syncDirectory(folder);
+        } finally {
+            Files.deleteIfExists(unfinished);
+        }
+    }
+
+    /** A member may fail in the middle. One that has met a damaged file then refuses at once, so that another is asked. */
+    private void fetch(Path file, int attempts) throws IOException, StartException, StorageException {
+        for (int attempt = 1; ; attempt++) {
+            // Without CREATE, which could bring the file back while the process ends.
+            Progress out = new Progress(
+                    Files.newOutputStream(file, StandardOpenOption.TRUNCATE_EXISTING),
+                    command.commandLine().getErr());
+            try (out) {
+                source.writeTo(out);
+                return;
+            } catch (IOException e) {
+                if (!out.isIntactAndNotEmpty() || Phrase.GROUP_DOWN.begins(e.getMessage()) || attempt == attempts) {
+                    throw e;
+                }
+                Work.note(command, "the backup begins again: " + e.getMessage());
+            }
+        }
+    }
+
+    /** Throws the failures that a {@link PrintStream} only records, and leaves it open. */
+    private static final class CheckedOutput extends OutputStream {
+        private final PrintStream out;
+
+        CheckedOutput(PrintStream out) {
+            this.out = out;
+        }
+
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            out.write(bytes, offset, length);
+            // This also flushes.
+            if (out.checkError()) {
+                throw new IOException("writing failed: the reader has ended, or the disk is full");
+            }
+        }
+    }
+}
