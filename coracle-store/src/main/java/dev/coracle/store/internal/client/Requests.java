@@ -39,7 +39,7 @@ public final class Requests {
         this.timeout = timeout;
         sessions = new SessionPool(cluster, scheduler, timeout);
         quota = new Quota(32 << 20, scheduler);
-        polls = new Polls(cluster, scheduler, this::hasStopped, this::maybeWarn);
+        polls = new Polls(cluster, scheduler, this::hasStopped, this::warnOfRetry);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());
     }
 
@@ -87,19 +87,23 @@ public final class Requests {
     public boolean maybeRetry(Throwable failure, Runnable again) {
         boolean worthIt = !hasStopped() && Failures.isTemporary(failure);
         if (worthIt) {
-            maybeWarn(failure);
+            warnOfRetry(failure);
             scheduler.schedule(again, PAUSE_NANOS);
         }
         return worthIt;
     }
 
     /** Nobody else learns why a lock or a watch makes no progress. */
-    private void maybeWarn(Throwable failure) {
+    private void warnOfRetry(Throwable failure) {
+        maybeWarn("a lock or a watch tries again: " + Failures.cause(failure).getMessage());
+    }
+
+    /** Logs a warning, unless one was logged in the last seconds. */
+    public void maybeWarn(String text) {
         long dueNanos = nextWarningNanos.get();
         long nowNanos = scheduler.nanoTime();
         if (nowNanos - dueNanos >= 0 && nextWarningNanos.compareAndSet(dueNanos, nowNanos + WARNING_NANOS)) {
-            LOG.warn(
-                    "a lock or a watch tries again: {}", Failures.cause(failure).getMessage());
+            LOG.warn("{}", text);
         }
     }
 

@@ -27,9 +27,6 @@ final class Acquisition {
     /** For a call that waits for ever. */
     static final long FOREVER = Long.MAX_VALUE;
 
-    /** How long the cluster has for its first answer at least, however short the timeout is. */
-    private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
-
     /** The timer keeps this object in memory, so it waits for a distant deadline in steps, which double from this one on. */
     private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -44,6 +41,10 @@ final class Acquisition {
     private final ByteString value;
     private final long timeoutNanos;
     private final long startNanos;
+
+    /** How long the cluster has for its first answer, however short the timeout is. */
+    private final long firstAnswerNanos;
+
     private final LeaseKeeper keeper;
     private final Requests requests;
     private final Scheduler scheduler;
@@ -74,6 +75,7 @@ final class Acquisition {
         rivals = admission.rivals();
         localQueues = requests.polls().localQueues();
         startNanos = scheduler.nanoTime();
+        firstAnswerNanos = claims.firstAnswerNanos();
     }
 
     void begin() {
@@ -104,7 +106,7 @@ final class Acquisition {
             outcome.completeExceptionally(Failures.stopped());
         } else if (!maybeGiveUp()) {
             long passedNanos = scheduler.nanoTime() - startNanos;
-            long nextNanos = passedNanos < timeoutNanos ? timeoutNanos : FIRST_ANSWER_NANOS;
+            long nextNanos = passedNanos < timeoutNanos ? timeoutNanos : firstAnswerNanos;
             long stepNanos = Math.max(FIRST_STEP_NANOS, passedNanos);
             scheduler.schedule(this::watchDeadline, Math.min(nextNanos - passedNanos, stepNanos), onError);
         }
@@ -112,8 +114,11 @@ final class Acquisition {
 
     /** Returns whether the call has ended. */
     private boolean maybeGiveUp() {
-        if (scheduler.nanoTime() - startNanos
-                >= (answered ? timeoutNanos : Math.max(timeoutNanos, FIRST_ANSWER_NANOS))) {
+        if (scheduler.nanoTime() - startNanos >= (answered ? timeoutNanos : Math.max(timeoutNanos, firstAnswerNanos))) {
+            if (!answered && !outcome.isDone()) {
+                requests.maybeWarn(
+                        "an attempt to acquire a lock or a permit gave up without an answer from the cluster, so it may be free");
+            }
             outcome.complete(Optional.empty());
         }
         return outcome.isDone();
@@ -131,6 +136,7 @@ final class Acquisition {
                     } else if (free) {
                         enqueue();
                     } else {
+                        claims.onAnswer();
                         outcome.complete(Optional.empty());
                     }
                 },
@@ -181,6 +187,7 @@ final class Acquisition {
             }
             return;
         }
+        claims.onAnswer();
         try {
             if (admission.isFree(result)) {
                 admit(claim, result.revision(), true);
