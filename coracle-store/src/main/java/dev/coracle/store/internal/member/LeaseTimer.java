@@ -31,6 +31,9 @@ final class LeaseTimer {
     /** A new leader leaves holders this long, or their TTL, to find it. */
     private static final long GRACE_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
+    /** A lease that was not renewed during this many such periods gets no further one, or changing leaders would keep it for ever. */
+    private static final int MAX_GRACE_PERIODS = 3;
+
     static final int MAX_BATCH = 1000;
 
     /** The order in which leases that are due together end, so that masses of expiring entries keep no lock taken. */
@@ -43,7 +46,8 @@ final class LeaseTimer {
     }
 
     /** Times count from {@link #originNanos}, so that they can be compared directly. */
-    private record Note(long id, long stamp, long ttlMillis, long notedNanos, long dueNanos, Rank rank) {}
+    private record Note(
+            long id, long stamp, long ttlMillis, long notedNanos, long dueNanos, long earlierGraceNanos, Rank rank) {}
 
     private final Clock clock;
     private final long originNanos;
@@ -54,6 +58,15 @@ final class LeaseTimer {
 
     /** The revision whose events were looked at last. Confined to the applier. */
     private long seenRevision;
+
+    /** How long this member has seen leaders within their grace periods, in all. */
+    private long graceNanos;
+
+    /** The term of the leader at the last {@link #tick}, or 0 if none was known. */
+    private long leaderTerm;
+
+    private long leaderSinceNanos;
+    private long lastTickNanos;
 
     LeaseTimer(Clock clock) {
         this.clock = clock;
@@ -99,7 +112,7 @@ final class LeaseTimer {
             long nowNanos = now();
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(lease.leftMillis(), STEP_MILLIS));
             Rank rank = old != null ? old.rank : lease.ownedByKey() ? Rank.ENTRY : Rank.GRANTED;
-            add(new Note(id, lease.stamp(), lease.ttlMillis(), nowNanos, nowNanos + waitNanos, rank));
+            add(new Note(id, lease.stamp(), lease.ttlMillis(), nowNanos, nowNanos + waitNanos, graceNanos, rank));
         }
     }
 
@@ -108,7 +121,8 @@ final class LeaseTimer {
         Note old = notes.get(id);
         if (old != null && old.rank != Rank.HOLDER) {
             // Added first, so that an Error cannot leave the lease without a timer.
-            add(new Note(id, old.stamp, old.ttlMillis, old.notedNanos, old.dueNanos, Rank.HOLDER));
+            add(new Note(
+                    id, old.stamp, old.ttlMillis, old.notedNanos, old.dueNanos, old.earlierGraceNanos, Rank.HOLDER));
             ranked(old.rank).remove(old);
         }
     }
@@ -123,6 +137,18 @@ final class LeaseTimer {
         return Objects.requireNonNull(byDue.get(rank));
     }
 
+    /** @param term that of the known leader, or 0 if there is none */
+    synchronized void tick(long term) {
+        long nowNanos = now();
+        if (term != leaderTerm) {
+            leaderTerm = term;
+            leaderSinceNanos = nowNanos;
+        } else if (term != 0 && TimeUnit.NANOSECONDS.toMillis(nowNanos - leaderSinceNanos) <= GRACE_MILLIS) {
+            graceNanos += nowNanos - lastTickNanos;
+        }
+        lastTickNanos = nowNanos;
+    }
+
     /** The next leases to age, for a member that has led for so long. */
     synchronized List<Request.Aging> due(long ledNanos) {
         long nowNanos = now();
@@ -132,7 +158,8 @@ final class LeaseTimer {
                 if (note.dueNanos > nowNanos || due.size() == MAX_BATCH) {
                     break;
                 }
-                if (TimeUnit.NANOSECONDS.toMillis(ledNanos) >= Math.min(note.ttlMillis, GRACE_MILLIS)) {
+                long periodNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(note.ttlMillis, GRACE_MILLIS));
+                if (ledNanos >= periodNanos || graceNanos - note.earlierGraceNanos >= MAX_GRACE_PERIODS * periodNanos) {
                     due.add(new Request.Aging(
                             note.id, note.stamp, TimeUnit.NANOSECONDS.toMillis(nowNanos - note.notedNanos)));
                 }

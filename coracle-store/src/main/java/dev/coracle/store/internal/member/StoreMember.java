@@ -86,6 +86,7 @@ public final class StoreMember implements Cluster {
             leadsSinceNanos = nowNanos;
         }
         leads = raft.isLeader();
+        machine.leases().tick(raft.leader().isPresent() ? raft.term() : 0);
         lead();
         questions.expire();
         machine.feed().sweep(nowNanos);

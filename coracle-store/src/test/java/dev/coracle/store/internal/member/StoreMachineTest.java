@@ -148,4 +148,21 @@ class StoreMachineTest extends DrivenMachine {
         pass(Duration.ofSeconds(290));
         assertThat(machine.leases().due(longLed)).containsExactly(new Request.Aging(2, 3, 300_000));
     }
+
+    @Test
+    void aLeaseEndsAlthoughNoLeaderLastsForItsGracePeriod() {
+        apply(new Request.Grant(1, 10_000));
+        machine.leases().tick(0);
+        pass(Duration.ofMinutes(1));
+        machine.leases().tick(0);
+
+        for (long term = 1; term <= 4; term++) {
+            assertThat(machine.leases().due(0)).isEmpty();
+            machine.leases().tick(term);
+            pass(Duration.ofSeconds(4));
+            machine.leases().tick(term);
+        }
+
+        assertThat(machine.leases().due(0)).containsExactly(new Request.Aging(1, 2, 76_000));
+    }
 }
