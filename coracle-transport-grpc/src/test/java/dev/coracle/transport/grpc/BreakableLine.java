@@ -28,6 +28,9 @@ public final class BreakableLine implements AutoCloseable {
 
     private long limit;
 
+    /** Connections from before the last {@link #forget} pass on nothing. */
+    private final AtomicInteger generation = new AtomicInteger();
+
     /** @param limit how many bytes pass towards the node before the line is broken for the first time */
     public BreakableLine(String target, long limit) throws IOException {
         this(target, limit, false);
@@ -47,6 +50,11 @@ public final class BreakableLine implements AutoCloseable {
     /** How many bytes have passed towards the node. */
     public long passed() {
         return passed.get();
+    }
+
+    /** Silently drops all further bytes of the open connections, as a firewall that has forgotten them does. */
+    public void forget() {
+        generation.incrementAndGet();
     }
 
     /** Breaks all connections; those that follow pass on everything. */
@@ -99,7 +107,11 @@ public final class BreakableLine implements AutoCloseable {
     private void forward(InputStream from, OutputStream to, boolean limited) throws IOException, InterruptedException {
         byte[] block = new byte[4096];
         boolean begins = limited;
+        int own = generation.get();
         for (int count = from.read(block); count >= 0; count = from.read(block)) {
+            if (own != generation.get()) {
+                continue;
+            }
             String text = new String(block, 0, count, StandardCharsets.ISO_8859_1);
             // In the open, or in ALPN.
             if (begins && (text.startsWith("Coracle") || text.contains("coracle"))) {

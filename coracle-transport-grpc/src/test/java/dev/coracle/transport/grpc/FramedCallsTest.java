@@ -351,6 +351,23 @@ class FramedCallsTest {
         assertThat(client.calls.usesFrames(line.address())).isFalse();
     }
 
+    @Test
+    void oneSilentConnectionIsEnoughToReplaceBoth() throws Exception {
+        BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE);
+        opened.add(line);
+        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+        opened.add(client);
+        untilFramed(client, line.address());
+
+        line.forget();
+        while (client.calls.usesFrames(line.address())) {
+            assertThat(call(client, line.address(), FORGET, bytes("x"), Duration.ofMillis(50)))
+                    .failsWithin(LONG);
+        }
+
+        assertThat(call(client, line.address(), ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
+    }
+
     /** Whoever damages its requests gets an end, and everybody else goes on. */
     @Test
     void damagedFramesEndTheirConnectionAlone() throws Exception {

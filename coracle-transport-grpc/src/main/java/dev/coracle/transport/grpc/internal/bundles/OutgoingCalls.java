@@ -43,6 +43,11 @@ public final class OutgoingCalls {
 
         /** Called when the connection seems to be dead, or leads to another cluster. It should get no new requests. */
         void retire();
+
+        /** Nothing has arrived during the whole time of a request, so the connection may be dead. */
+        default void onSilence() {
+            retire();
+        }
     }
 
     /**
@@ -432,8 +437,7 @@ public final class OutgoingCalls {
             }
             for (Call call : overdue) {
                 if (fail(call, Status.DEADLINE_EXCEEDED) && frames == call.framesBefore) {
-                    // Nothing has arrived since the request was made, so the connection may be dead.
-                    link.retire();
+                    link.onSilence();
                 }
             }
         }

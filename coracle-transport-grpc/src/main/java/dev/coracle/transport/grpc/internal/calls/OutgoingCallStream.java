@@ -44,6 +44,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
     private final NetworkThreads threads;
     private final Dialer dialer;
+    private final String address;
     private final long generation;
     private final FramedClientCall call;
     private final int maxFrameBytes;
@@ -72,6 +73,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
             Runnable onCallEnded) {
         this.threads = threads;
         this.dialer = dialer;
+        this.address = address;
         generation = dialer.generation();
         this.maxFrameBytes = CallBatcher.frameLimit(maxFrameBytes);
         call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
@@ -142,6 +144,15 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         advanceTo(State.RETIRED);
         replaceable = true;
         endIfUnused();
+    }
+
+    /** What has cut this connection, such as a firewall, has probably cut the gRPC channel to that address too. */
+    @Override
+    public void onSilence() {
+        if (state == State.OPEN) {
+            dialer.forget(address);
+        }
+        retire();
     }
 
     /** Moves to a later state, never to an earlier one. */
