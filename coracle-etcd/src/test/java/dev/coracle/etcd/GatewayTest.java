@@ -101,7 +101,7 @@ class GatewayTest extends Served {
     void aTimeoutEndsAWaitAndAStream() throws Exception {
         client.call(RawClient.LOCK, 1, "t", 2, grant());
         RawHttp http = http();
-        assertThat(http.post("/v3/lock/lock", "{'name':'dA=='}", "Grpc-Timeout: 50m")
+        assertThat(http.post("/v3/lock/lock", "{'name':'dA=='}", "Grpc-Timeout: +50m")
                         .toString())
                 .startsWith("504 {\"code\":4,\"message\":\"context deadline exceeded\"");
         Members.until(() -> count("t") == 1);

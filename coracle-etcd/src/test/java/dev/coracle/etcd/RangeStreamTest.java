@@ -41,6 +41,7 @@ class RangeStreamTest extends Served {
             {1, "r/", 2, "r0"},
             {1, "r/", 2, "r0", 3, 3},
             {1, "r/", 2, "r0", 3, 7},
+            {1, "r/", 2, "r0", 3, 7, 6, 2},
             {1, "r/", 2, "r0", 3, KEYS},
             {1, "r/", 2, "r0", 4, revision - 5, 7, true},
             {1, "r/", 2, "r0", 8, true},

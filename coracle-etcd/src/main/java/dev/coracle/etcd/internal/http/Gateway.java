@@ -34,7 +34,7 @@ public final class Gateway {
     private static final AsciiString TIMEOUT = AsciiString.of("grpc-timeout");
 
     /** A number, and one of the units below. */
-    private static final Pattern TIMEOUT_VALUE = Pattern.compile("(\\d{1,18})([HMSmun])");
+    private static final Pattern TIMEOUT_VALUE = Pattern.compile("\\+?(\\d{1,18})([HMSmun])");
 
     private static final Map<String, TimeUnit> TIMEOUT_UNITS = Map.of(
             "H",

@@ -41,7 +41,9 @@ public final class KvService {
 
     public void addTo(Methods methods) {
         methods.unary(NAME + "Range", KvRequest::parseRange, this::single);
-        methods.stream(NAME + "RangeStream", call -> new RangeStream(backend, call));
+        methods.stream(
+                NAME + "RangeStream",
+                call -> new RangeStream(backend, call, request -> run(request, call, this::onlyChunk)));
         methods.unary(NAME + "Put", KvRequest::parsePut, this::single);
         methods.unary(NAME + "DeleteRange", KvRequest::parseDelete, this::single);
         methods.unary(NAME + "Txn", KvRequest::parseTxn, (request, call) -> run(request, call, this::respond));
@@ -96,6 +98,11 @@ public final class KvService {
                         || (get.revision() <= 0
                                 && get.sort() != Op.Get.Sort.VALUE
                                 && state.keys().ascending(get.span()).size() <= SHORT_READ_KEYS));
+    }
+
+    private Response onlyChunk(Result.Txn result) {
+        return Responses.lastChunk(
+                backend.header(result.revision()), (Result.Get) result.results().get(0));
     }
 
     private Response respond(Result result) {

@@ -6,6 +6,7 @@ import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.Errors;
 import dev.coracle.etcd.internal.call.StreamHandler;
 import dev.coracle.etcd.internal.wire.KvRequest;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
@@ -16,6 +17,8 @@ import dev.coracle.store.internal.model.State;
 import dev.coracle.store.internal.wire.Wire;
 import io.grpc.Status;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,9 @@ final class RangeStream implements StreamHandler {
     private final Backend backend;
     private final Call call;
 
+    /** Reads a range as a single chunk. */
+    private final Function<KvRequest, CompletableFuture<Response>> wholeRange;
+
     /** The read of what has not been sent. Null until the request has come, and this member has caught up. */
     private Op.@Nullable Get rest;
 
@@ -34,7 +40,8 @@ final class RangeStream implements StreamHandler {
     private long headerRevision;
     private long sentEntries;
 
-    RangeStream(Backend backend, Call call) {
+    RangeStream(Backend backend, Call call, Function<KvRequest, CompletableFuture<Response>> wholeRange) {
+        this.wholeRange = wholeRange;
         this.backend = backend;
         this.call = call;
     }
@@ -45,10 +52,20 @@ final class RangeStream implements StreamHandler {
         KvRequest request = KvRequest.parseRange(bytes);
         Wire.check(new Request.Read(request.txn()));
         Op.Get get = (Op.Get) request.txn().success().get(0);
-        if (get.sort() != Op.Get.Sort.KEY || get.descending()) {
+        boolean byKey = get.sort() == Op.Get.Sort.KEY;
+        if (get.descending() || (!byKey && KvRequest.namesOrder(bytes))) {
             call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders"));
         } else if (!get.created().equals(Op.Get.Bounds.NONE) || !get.modified().equals(Op.Get.Bounds.NONE)) {
             call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters"));
+        } else if (!byKey) {
+            // Only the order of the keys can be continued in a next chunk.
+            call.whenDone(
+                    wholeRange.apply(request),
+                    response -> call.close(
+                            call.maybeSend(response)
+                                    ? Status.OK
+                                    : Status.UNAVAILABLE.withDescription(
+                                            "there is no room for the response; try again")));
         } else {
             call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
                 headerRevision = state.revision();

@@ -18,8 +18,10 @@ import java.util.stream.Stream;
  * @param serializable whether it only reads, and the member's own state will do
  */
 public record KvRequest(Op.Txn txn, boolean serializable) {
+    private static final int SORT_ORDER = 5;
     private static final int SERIALIZABLE = 7;
-    private static final Schema RANGE = new Schema("RangeRequest").number(SERIALIZABLE, "serializable");
+    private static final Schema RANGE =
+            new Schema("RangeRequest").number(SORT_ORDER, "sort_order").number(SERIALIZABLE, "serializable");
     private static final Schema OPERATION = new Schema("RequestOp").bytes(1, "request_range");
 
     /** Finds whether all operations of a transaction are serializable ranges. */
@@ -48,6 +50,11 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
     public static KvRequest parseRange(byte[] bytes) throws CodecException {
         return new KvRequest(
                 Op.all(OpFormat.GET.decode(bytes)), RANGE.decode(bytes).flag(SERIALIZABLE));
+    }
+
+    /** Whether a range names an order. Without one, it ascends by its sort target. */
+    public static boolean namesOrder(byte[] range) throws CodecException {
+        return RANGE.decode(range).flag(SORT_ORDER);
     }
 
     public static KvRequest parsePut(byte[] bytes) throws CodecException {
