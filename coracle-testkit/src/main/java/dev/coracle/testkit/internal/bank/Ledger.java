@@ -91,7 +91,7 @@ final class Ledger {
         life.predecessor = before;
         if (life.origin instanceof Change.Recovery recovery) {
             Objects.requireNonNull(before).journal.stream()
-                    .filter(line -> line.entry().index() <= recovery.lastIndex())
+                    .filter(line -> line.entry().index() <= recovery.commit())
                     .forEach(life.journal::add);
             life.isHeld = true;
             life.moment = ++moments;

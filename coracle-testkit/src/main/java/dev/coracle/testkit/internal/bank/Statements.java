@@ -31,7 +31,11 @@ final class Statements {
     void receive(Event<Booking> event) {
         Booking line = event.value();
         Life author = ledger.authorOf(line);
-        if (author.isHeld && ledger.isCurrent(author) && author.name.equals(event.group())) {
+        // A group whose backup is from before its first effect is a new source, like a group that is created.
+        boolean hadEffects = author.lastEvent != null
+                || (!author.journal.isEmpty()
+                        && !ledger.authorOf(author.journal.get(0)).equals(author));
+        if (author.isHeld && hadEffects && ledger.isCurrent(author) && author.name.equals(event.group())) {
             findings.add(author + " was not released, and has published " + line);
         }
         if (event.id().isAfter(greatest.getOrDefault(event.source(), EffectId.NONE))) {

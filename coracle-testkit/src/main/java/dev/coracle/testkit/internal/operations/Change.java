@@ -6,8 +6,8 @@ public sealed interface Change {
 
     record Deletion() implements Change {}
 
-    /** The group goes on from a log that ends at an index. */
-    record Recovery(long lastIndex) implements Change {}
+    /** The group goes on from a log that is committed up to an index. Its later entries may be those of a deposed leader. */
+    record Recovery(long commit) implements Change {}
 
     /** The group gets the state that the group {@code source} has in a backup, alone or together with all others. */
     record Restore(Backup backup, String source, boolean publishes, boolean isOfAll) implements Change {}

@@ -134,7 +134,13 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         if (!waiting.attempt("planning the recovery of " + group, () -> plan)) {
             return false;
         }
-        reports.beforeChange(group, new Change.Recovery(plan.join().lastIndex()));
+        long commit = fleet.sightings(group).stream()
+                .filter(replica -> replica.host() == plan.join().survivor())
+                .mapToLong(replica -> replica.status().commit())
+                .max()
+                .orElse(0);
+        reports.beforeChange(
+                group, new Change.Recovery(Math.min(commit, plan.join().lastIndex())));
         return waiting.attempt(plan.join().text(), () -> fleet.client().recover(group, reports::onLastEvent));
     }
 }
