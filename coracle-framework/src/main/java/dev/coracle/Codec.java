@@ -55,6 +55,17 @@ public interface Codec<T extends @Nullable Object> {
         int levelOf(T command);
     }
 
+    /**
+     * A codec that passes over the fields that a later version has added to a result. {@link #records} is one. Commands and states are always read
+     * by {@link #decode}, since a member that left out a field would differ from the others.
+     *
+     * @param <T> the values
+     */
+    interface LenientForResults<T extends @Nullable Object> extends Codec<T> {
+        /** Like {@link #decode}, for the caller of a command or a query. */
+        T decodeResult(byte[] bytes);
+    }
+
     /** Texts, as UTF-8. Unpaired surrogates and bytes that are no UTF-8 are refused. */
     static Codec<String> utf8() {
         return new Plain<>() {
@@ -226,7 +237,7 @@ public interface Codec<T extends @Nullable Object> {
      * <p>A later version must not rename or remove a permitted type or a constant, nor remove components, change their
      * order or put new ones before others. Members of both versions can run together until the first value is proposed
      * that uses something new. An older member that gets such a value stops and asks for an update, since it must not
-     * skip what others apply.
+     * skip what others apply. Callers do pass over the unknown last components of a result.
      *
      * <p>A member stores the names and types of its commands, results, topics and {@link RaftBuilder#stateCodec state} in its data
      * directory, also if they are inside {@link #nullable} or {@link #list}. It refuses to start if a component has moved or has

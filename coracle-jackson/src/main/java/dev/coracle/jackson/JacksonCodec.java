@@ -40,16 +40,18 @@ import java.util.Objects;
  *
  * <p>A property that the type does not know is refused, whatever the mapper says: a later version wrote it, and a member
  * that left it out would go on with another state than the others. {@code @JsonIgnoreProperties} at a type allows it there.
+ * The caller of a command or a query passes over the unknown properties of its result.
  *
  * <p>Jackson can write some types that it cannot read, and a command that no member can read would stop them all. So {@link
  * #encode} reads what it wrote, and refuses the value if that fails.
  *
  * @param <T> the values
  */
-public final class JacksonCodec<T> implements Codec.Plain<T> {
+public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForResults<T> {
     private final JavaType type;
     private final ObjectWriter writer;
     private final ObjectReader reader;
+    private final ObjectReader lenientReader;
 
     private JacksonCodec(ObjectMapper mapper, JavaType type) {
         this.type = type;
@@ -58,6 +60,7 @@ public final class JacksonCodec<T> implements Codec.Plain<T> {
                 .with(
                         DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
                         DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
     /** A codec with the settings that the mapper has now. */
@@ -79,19 +82,24 @@ public final class JacksonCodec<T> implements Codec.Plain<T> {
         } catch (IOException | RuntimeException e) {
             throw refused("cannot be written", e);
         }
-        read(bytes, "is written and cannot be read again");
+        read(reader, bytes, "is written and cannot be read again");
         return bytes;
     }
 
     @Override
     public T decode(byte[] bytes) {
-        return read(bytes, "cannot be read");
+        return read(reader, bytes, "cannot be read");
     }
 
-    private T read(byte[] bytes, String fault) {
+    @Override
+    public T decodeResult(byte[] bytes) {
+        return read(lenientReader, bytes, "cannot be read");
+    }
+
+    private T read(ObjectReader with, byte[] bytes, String fault) {
         T value;
         try {
-            value = reader.readValue(bytes);
+            value = with.readValue(bytes);
         } catch (IOException | RuntimeException e) {
             throw refused(fault, e);
         }

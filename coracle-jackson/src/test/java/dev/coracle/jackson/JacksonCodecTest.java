@@ -113,6 +113,12 @@ class JacksonCodecTest {
         assertThat(JacksonCodec.of(mapper, Lenient.class).decode(utf8(later))).isEqualTo(new Lenient(7));
     }
 
+    @Test
+    void aCallerPassesOverUnknownPropertiesOfAResult() {
+        assertThat(JacksonCodec.of(new ObjectMapper(), Strict.class).decodeResult(utf8("{\"reason\":[1],\"id\":7}")))
+                .isEqualTo(new Strict(7));
+    }
+
     record Basket(List<String> items) {
         public boolean isEmpty() {
             return items.isEmpty();

@@ -1,10 +1,12 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Codec;
+import dev.coracle.internal.records.Results;
 import org.jspecify.annotations.Nullable;
 
 /** A client's result codec that removes the wrapping of {@link Codec#nullable} if the members announce it. */
-public final class ResultUnwrapper<R extends @Nullable Object> implements Codec<R> {
+public final class ResultUnwrapper<R extends @Nullable Object>
+        implements Codec.LenientForResults<R>, Results.Delegating {
     private final Codec<R> plain;
     private final Codec<R> wrapped;
     private final ClusterBinding cluster;
@@ -31,7 +33,13 @@ public final class ResultUnwrapper<R extends @Nullable Object> implements Codec<
         return current().decode(bytes);
     }
 
-    private Codec<R> current() {
+    @Override
+    public R decodeResult(byte[] bytes) {
+        return Results.decode(current(), bytes);
+    }
+
+    @Override
+    public Codec<R> current() {
         return cluster.wrapsResults() ? wrapped : plain;
     }
 }

@@ -5,6 +5,8 @@ import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.Results;
+import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.SessionReply;
@@ -46,7 +48,12 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
 
     @Override
     public final R readResult(ByteReader in) {
-        return results.decode(in.rest());
+        return readResult(in, null);
+    }
+
+    @Override
+    public final R readResult(ByteReader in, @Nullable Shape written) {
+        return Results.decode(results, in.rest(), written);
     }
 
     /** Passes on the outcome of a command that is applied at most once. */
@@ -71,7 +78,7 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
 
     private void decode(byte[] remembered, Reply<R> reply) {
         try {
-            reply.done(ApplicationCode.call(results::decode, remembered));
+            reply.done(ApplicationCode.call(bytes -> Results.decode(results, bytes), remembered));
         } catch (ApplicationCode.FailedException e) {
             reply.failed(Replies.failure(
                     Failure.Kind.RESULT_GONE,

@@ -5,6 +5,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
@@ -70,6 +71,11 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Need
 
     @Override
     public Applied<R> readResult(ByteReader in) throws MalformedException {
-        return new Applied<>(in.int64("index"), TaskCodec.readResult(in, results));
+        return readResult(in, null);
+    }
+
+    @Override
+    public Applied<R> readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
+        return new Applied<>(in.int64("index"), TaskCodec.readResult(in, results, written));
     }
 }

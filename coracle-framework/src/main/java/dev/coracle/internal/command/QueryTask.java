@@ -6,6 +6,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
@@ -84,6 +85,11 @@ public record QueryTask<R extends @Nullable Object>(
 
     @Override
     public R readResult(ByteReader in) throws MalformedException {
-        return TaskCodec.readResult(in, results);
+        return readResult(in, null);
+    }
+
+    @Override
+    public R readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
+        return TaskCodec.readResult(in, results, written);
     }
 }

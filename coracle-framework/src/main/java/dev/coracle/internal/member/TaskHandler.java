@@ -36,6 +36,7 @@ import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.MemberRoute;
 import dev.coracle.internal.request.OverrunWatchdog;
+import dev.coracle.internal.request.ResultShapeTask;
 import dev.coracle.internal.request.SessionReply;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
@@ -192,6 +193,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case JOIN_TICKET -> ReserveIdTask.read(in);
             case JOIN -> JoinTask.read(in);
             case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
+            case RESULT_SHAPE -> new ResultShapeTask(settings.results);
             case ANNOUNCE -> AnnounceTask.read(in);
             case REMOVE -> RemoveTask.read(in);
             case REMOVE_LOST -> RemoveLostTask.read(in);

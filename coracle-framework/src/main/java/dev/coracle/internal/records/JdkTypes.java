@@ -150,6 +150,16 @@ final class JdkTypes {
         return TYPES.get(type);
     }
 
+    /** Finds a type by its simple name, as a {@link Shape} has it. */
+    static ValueType named(String name) {
+        for (Map.Entry<Class<?>, ValueType> type : TYPES.entrySet()) {
+            if (type.getKey().getSimpleName().equals(name)) {
+                return type.getValue();
+            }
+        }
+        throw new IllegalArgumentException("the type " + name + " is not known here: update this node");
+    }
+
     private static <T> void fixed(Class<T> type, BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
         TYPES.put(type, ValueType.Sized.fixed(writer, reader));
     }

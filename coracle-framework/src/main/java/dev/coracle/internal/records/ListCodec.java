@@ -6,7 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Codec#list}. */
-public final class ListCodec<T extends @Nullable Object> implements Codec.Plain<List<T>> {
+public final class ListCodec<T extends @Nullable Object>
+        implements Codec.Plain<List<T>>, Codec.LenientForResults<List<T>> {
     private final Codec<T> element;
 
     /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */
@@ -30,10 +31,19 @@ public final class ListCodec<T extends @Nullable Object> implements Codec.Plain<
 
     @Override
     public List<T> decode(byte[] bytes) {
+        return read(bytes, guarded);
+    }
+
+    @Override
+    public List<T> decodeResult(byte[] bytes) {
+        return read(bytes, Codec.of(element::encode, each -> Results.decode(element, each)));
+    }
+
+    private List<T> read(byte[] bytes, Codec<T> decoder) {
         ValueReader in = new ValueReader(bytes);
         List<T> values = new ArrayList<>();
         while (!in.atEnd()) {
-            values.add(guarded.decode(in.bytes()));
+            values.add(decoder.decode(in.bytes()));
         }
         return values;
     }

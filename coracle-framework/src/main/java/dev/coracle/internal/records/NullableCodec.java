@@ -5,15 +5,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Codec#nullable}. */
-public final class NullableCodec<T> implements Codec<@Nullable T> {
+public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable T> {
     private final Codec<T> values;
 
     /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */
     private final Codec<T> guarded;
 
+    private final Codec<T> lenient;
+
     public NullableCodec(Codec<T> values) {
         this.values = values;
         this.guarded = Codec.of(values::encode, values::decode);
+        this.lenient = Codec.of(values::encode, bytes -> Results.decode(values, bytes));
     }
 
     /** The codec of the values that are not null. */
@@ -36,12 +39,22 @@ public final class NullableCodec<T> implements Codec<@Nullable T> {
     @Override
     @SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
     public @Nullable T decode(byte[] bytes) {
+        return read(bytes, guarded);
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // As above.
+    public @Nullable T decodeResult(byte[] bytes) {
+        return read(bytes, lenient);
+    }
+
+    private @Nullable T read(byte[] bytes, Codec<T> decoder) {
         if (bytes.length == 0) {
             return null;
         }
         if (bytes[0] != 1) {
             throw new IllegalArgumentException("nullable: its first byte " + bytes[0] + " must be 1");
         }
-        return guarded.decode(Arrays.copyOfRange(bytes, 1, bytes.length));
+        return decoder.decode(Arrays.copyOfRange(bytes, 1, bytes.length));
     }
 }

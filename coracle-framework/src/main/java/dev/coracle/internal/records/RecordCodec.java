@@ -43,7 +43,7 @@ import java.util.Objects;
  *
  * <p>A leading 0 is reserved for a future format: the top-level value is never {@code null}.
  */
-public final class RecordCodec<T> implements Codec.Plain<T> {
+public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForResults<T> {
     private final Class<T> type;
     private final ValueType values;
 
@@ -68,7 +68,17 @@ public final class RecordCodec<T> implements Codec.Plain<T> {
 
     @Override
     public T decode(byte[] bytes) {
+        return read(bytes, false);
+    }
+
+    @Override
+    public T decodeResult(byte[] bytes) {
+        return read(bytes, true);
+    }
+
+    private T read(byte[] bytes, boolean lenient) {
         ValueReader in = new ValueReader(bytes);
+        in.mayIgnoreRest = lenient;
         Object value;
         try {
             value = values.read(in);

@@ -95,18 +95,25 @@ final class RecordType extends ValueType.Reference {
 
     @Override
     Object readValue(int size, ValueReader in) {
-        if (size > types.length) {
-            throw new IllegalArgumentException(type.getSimpleName() + ": the bytes have " + size
+        boolean mayIgnoreRest = in.mayIgnoreRest;
+        if (size > types.length && !mayIgnoreRest) {
+            throw new Results.UnknownComponentsException(type.getSimpleName() + ": the bytes have " + size
                     + " components, and this version knows " + types.length + ": update this node");
         }
         in.enter();
         @Nullable Object[] values = new Object[types.length];
         for (int i = 0; i < types.length; i++) {
+            in.mayIgnoreRest = mayIgnoreRest
+                    && i == Math.min(size, types.length) - 1
+                    && (types[i] instanceof RecordType || types[i] instanceof SealedType);
             try {
                 values[i] = i < size ? types[i].read(in) : types[i].defaultValue();
             } catch (RuntimeException e) {
                 throw new IllegalArgumentException(name(i) + ": " + e.getMessage(), e);
             }
+        }
+        if (size > types.length) {
+            in.skipRest();
         }
         in.leave();
         try {

@@ -21,6 +21,8 @@ public record Shape(List<Part> codecs, List<Type> types) {
     static final String RECORD = "record";
     static final String SEALED = "sealed";
     static final String ENUM = "enum";
+    static final String NULLABLE = "Codec.nullable";
+    static final String LIST = "Codec.list";
 
     private static final byte VERSION = 1;
     private static final int HEAD_BYTES = 1 + Integer.BYTES;

@@ -35,10 +35,10 @@ final class ShapeBuilder {
             return indexOf(JavaType.of(records.type()));
         }
         if (codec instanceof NullableCodec<?> nullable) {
-            return wrap("Codec.nullable", describe(nullable.values()));
+            return wrap(Shape.NULLABLE, describe(nullable.values()));
         }
         if (codec instanceof ListCodec<?> list) {
-            return wrap("Codec.list", describe(list.element()));
+            return wrap(Shape.LIST, describe(list.element()));
         }
         return NO_RECORDS;
     }

@@ -13,6 +13,9 @@ public final class ValueReader {
     private int position;
     private int depth;
 
+    /** Whether the reader needs nothing that follows the next record, and accepts unknown components at its end. */
+    boolean mayIgnoreRest;
+
     public ValueReader(byte[] bytes) {
         this.bytes = bytes;
     }
@@ -104,6 +107,10 @@ public final class ValueReader {
         int size = size();
         ValueTypes.require(size >= 0, "null is not allowed");
         return raw(size);
+    }
+
+    void skipRest() {
+        position = bytes.length;
     }
 
     public boolean atEnd() {

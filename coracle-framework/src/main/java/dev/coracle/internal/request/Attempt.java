@@ -1,7 +1,10 @@
 package dev.coracle.internal.request;
 
+import dev.coracle.Codec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.records.Results;
+import dev.coracle.internal.records.Shape;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -121,15 +124,24 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     /** Handles the encoded reply of a remote member. */
     public void onReply(byte[] bytes, long leader) {
+        decode(bytes, leader, null);
+    }
+
+    private void decode(byte[] bytes, long leader, @Nullable Shape written) {
         TaskCodec.Response<T> response;
         route.overruns().enter(this);
         try {
-            response = TaskCodec.read(bytes, task);
+            response = TaskCodec.read(bytes, task, written);
         } catch (Throwable e) {
             // Includes an Error from the codec: nothing else would complete the request.
             if (route.overruns().exit(this)) {
                 String text = "the request succeeded, but its result cannot be decoded: " + ApplicationCode.describe(e);
-                end(new Failure(Failure.Kind.UNKNOWN, leader, text), false);
+                Failure failure = new Failure(Failure.Kind.UNKNOWN, leader, text);
+                if (written == null && Results.needsShape(e)) {
+                    decodeWithShape(bytes, failure);
+                } else {
+                    end(failure, false);
+                }
             }
             return;
         }
@@ -144,6 +156,13 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         } else {
             failed(failure);
         }
+    }
+
+    /** The shape is not kept for later replies, since the leader may be deployed with other types at any time. */
+    private void decodeWithShape(byte[] bytes, Failure otherwise) {
+        Reply<Shape> again =
+                Replies.of(shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
+        new Attempt<>(route, new ResultShapeTask(Codec.bytes()), deadlineNanos, again).begin();
     }
 
     /** Enforces the deadline while the result codec runs, until the returned reply is called. Ignores a late call. */

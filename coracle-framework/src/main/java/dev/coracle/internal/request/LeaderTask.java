@@ -3,6 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
@@ -51,4 +52,9 @@ public interface LeaderTask<T extends @Nullable Object> {
     void writeResult(T result, ByteWriter out);
 
     T readResult(ByteReader in) throws MalformedException;
+
+    /** Reads a result of the application with the shape of the codec that wrote it, if that is known. */
+    default T readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
+        return readResult(in);
+    }
 }

@@ -129,7 +129,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
         }
         Failure failure;
         try {
-            TaskCodec.Response<T> response = TaskCodec.read(reply, task);
+            TaskCodec.Response<T> response = TaskCodec.read(reply, task, null);
             failure = response.failure();
             if (failure == null) {
                 future.complete(response.result());

@@ -6,6 +6,8 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.Results;
+import dev.coracle.internal.records.Shape;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.nio.ByteBuffer;
@@ -143,8 +145,9 @@ public final class TaskCodec {
 
     /** Reads what {@link #writeResult} wrote. */
     @SuppressWarnings("NullAway") // The result is null only if the state machine returned null.
-    public static <R extends @Nullable Object> R readResult(ByteReader in, Codec<R> results) throws MalformedException {
-        return in.bool("present") ? results.decode(in.rest()) : null;
+    public static <R extends @Nullable Object> R readResult(ByteReader in, Codec<R> results, @Nullable Shape written)
+            throws MalformedException {
+        return in.bool("present") ? Results.decode(results, in.rest(), written) : null;
     }
 
     public static byte[] refusalByLog(Failure refusal) {
@@ -169,14 +172,15 @@ public final class TaskCodec {
     }
 
     @SuppressWarnings("NullAway") // The result is null on failure, or if the state machine returned null.
-    static <T extends @Nullable Object> Response<T> read(byte[] reply, LeaderTask<T> task) throws MalformedException {
+    static <T extends @Nullable Object> Response<T> read(byte[] reply, LeaderTask<T> task, @Nullable Shape written)
+            throws MalformedException {
         if (isNullResult(reply)) {
             return new Response<>(null, null, false);
         }
         ByteReader in = new ByteReader(reply);
         Failure failure = readFailure(in);
         if (failure == null) {
-            return new Response<>(null, task.readResult(in), false);
+            return new Response<>(null, task.readResult(in, written), false);
         }
         byte[] rest = in.rest();
         return new Response<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);

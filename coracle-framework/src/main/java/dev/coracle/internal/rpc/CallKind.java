@@ -76,6 +76,8 @@ public enum CallKind {
     /** Takes a snapshot on the receiver and returns its index. */
     SNAPSHOT(23, Role.ADMINISTRATOR, Purpose.OPERATION),
 
+    /** Returns the {@code Shape} of the leader's results, to a caller that has met unknown components. */
+    RESULT_SHAPE(24, Role.CLIENT, Purpose.PRECONDITION),
     /** Prepares the receiver for a verification, or returns its progress and its state's digest. */
     DIGEST(40, Role.ADMINISTRATOR, Purpose.OPERATION),
 

@@ -33,6 +33,7 @@ class CallKindTest {
             21 MEMBERS client essential
             22 STATUS administrator essential
             23 SNAPSHOT administrator essential
+            24 RESULT_SHAPE client
             40 DIGEST administrator essential
             41 TRY_PIN administrator essential
             50 VERSION member essential

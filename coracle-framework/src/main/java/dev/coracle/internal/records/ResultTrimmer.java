@@ -1,0 +1,115 @@
+package dev.coracle.internal.records;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Copies an encoded value without the components that its reader does not know. The bytes and the writer's shape are untrusted. */
+final class ResultTrimmer {
+    /** Records may have containers between them. */
+    private static final int MAX_DEPTH = 4 * ValueWriter.MAX_DEPTH;
+
+    private final Shape written;
+    private final Shape known;
+    private final Map<String, ValueType> plainTypes = new HashMap<>();
+    private int depth;
+
+    private ResultTrimmer(Shape written, Shape known) {
+        this.written = written;
+        this.known = known;
+    }
+
+    /** Returns the bytes unchanged if one of the codecs has no records. */
+    static byte[] trim(byte[] bytes, Shape written, Shape known) {
+        return written.codecs().isEmpty() || known.codecs().isEmpty()
+                ? bytes
+                : new ResultTrimmer(written, known)
+                        .trim(bytes, written.codecs().get(0), known.codecs().get(0));
+    }
+
+    private byte[] trim(byte[] bytes, Shape.Part from, Shape.@Nullable Part to) {
+        ValueReader in = new ValueReader(bytes);
+        ValueWriter out = new ValueWriter();
+        copy(from, to, in, out);
+        ValueTypes.require(in.atEnd(), "more bytes follow its end");
+        return out.toByteArray();
+    }
+
+    /** @param to null for a value that the reader does not know */
+    private void copy(Shape.Part from, Shape.@Nullable Part to, ValueReader in, ValueWriter out) {
+        ValueTypes.require(++depth <= MAX_DEPTH, "its values are nested too deeply");
+        Shape.Type type = written.types().get(from.type());
+        List<Shape.Part> parts = type.parts();
+        List<Shape.Part> knownParts =
+                to == null ? List.of() : known.types().get(to.type()).parts();
+        switch (type.kind()) {
+            case Shape.NULLABLE -> {
+                if (!in.atEnd()) {
+                    out.int8(in.int8());
+                    copy(required(parts, 0), optional(knownParts, 0), in, out);
+                }
+            }
+            case Shape.LIST -> {
+                while (!in.atEnd()) {
+                    out.bytes(trim(in.bytes(), required(parts, 0), optional(knownParts, 0)));
+                }
+            }
+            case Shape.RECORD -> {
+                int size = in.size();
+                out.size(Math.min(size, knownParts.size()));
+                for (int i = 0; i < size; i++) {
+                    copy(
+                            required(parts, i),
+                            optional(knownParts, i),
+                            in,
+                            i < knownParts.size() ? out : new ValueWriter());
+                }
+            }
+            case Shape.SEALED -> {
+                if (copyPlain("String", in, out) instanceof String name) {
+                    copy(
+                            required(parts, indexOf(name, parts)),
+                            optional(knownParts, indexOf(name, knownParts)),
+                            in,
+                            out);
+                }
+            }
+            case Shape.ENUM -> copyPlain("String", in, out);
+            case "array", "List", "Set", "Map", "Optional" -> {
+                int size = in.size();
+                out.size(size);
+                for (int element = 0; element < size; element++) {
+                    for (int i = 0; i < parts.size(); i++) {
+                        copy(parts.get(i), optional(knownParts, i), in, out);
+                    }
+                }
+            }
+            default -> copyPlain(type.kind(), in, out);
+        }
+        depth--;
+    }
+
+    private @Nullable Object copyPlain(String kind, ValueReader in, ValueWriter out) {
+        ValueType type = plainTypes.computeIfAbsent(kind, JdkTypes::named);
+        Object value = type.read(in);
+        type.write(value, out);
+        return value;
+    }
+
+    private static int indexOf(String name, List<Shape.Part> parts) {
+        return parts.stream().map(Shape.Part::name).toList().indexOf(name);
+    }
+
+    private static Shape.@Nullable Part optional(List<Shape.Part> parts, int index) {
+        return index >= 0 && index < parts.size() ? parts.get(index) : null;
+    }
+
+    private static Shape.Part required(List<Shape.Part> parts, int index) {
+        Shape.Part part = optional(parts, index);
+        if (part == null) {
+            throw new Results.UnknownComponentsException("the result is of a later version than the present leader's");
+        }
+        return part;
+    }
+}
