@@ -1,0 +1,62 @@
+package dev.coracle.internal.effects.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.DeletionReport;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
+import dev.coracle.effects.GapReport;
+import dev.coracle.effects.PendingTimer;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.Positions;
+import dev.coracle.internal.effects.state.Receipt;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The bytes of the calls about effects, as the first version of level 8 wrote them. */
+class CallFormatsTest {
+    private static final EffectId ID = new EffectId(2, 9, 1);
+
+    @Test
+    void requestsAndRepliesKeepTheirBytes() throws Exception {
+        List<Gap> gaps = List.of(new Gap("a", "b", ID, EffectId.NONE, "lost"));
+        EffectsStatus status =
+                new EffectsStatus(true, true, List.of(), 1, Duration.ZERO, 2, 3, List.of(), true, true, 4, gaps);
+        List<String> lines = List.of(
+                line(
+                        "deletion",
+                        ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
+                line("gaps", ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent")))),
+                line(
+                        "positions",
+                        exchange(InquiryTask.positionsOf("a"), new Positions(7, Map.of("b", ID), Map.of(8L, ID)))),
+                line("receipt", exchange(InquiryTask.receiptFor("b", 7), new Receipt(ID, 5))),
+                line("count", exchange(new InquiryTask<>(InquiryTask.EVENT_COUNT, "topic", ID, null), 3L)),
+                line(
+                        "timers",
+                        exchange(
+                                new InquiryTask<>(InquiryTask.TIMERS, "", ID, null),
+                                List.of(new PendingTimer("t", Instant.ofEpochMilli(6), ID)))));
+
+        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/effect-calls.txt")));
+    }
+
+    /** A request, followed by its answer. */
+    private static <T> byte[] exchange(InquiryTask<T> task, T answer) {
+        ByteWriter out = new ByteWriter();
+        task.write(out);
+        task.writeResult(answer, out);
+        return out.toByteArray();
+    }
+
+    private static String line(String name, byte[] bytes) {
+        return name + " " + HexFormat.of().formatHex(bytes);
+    }
+}
