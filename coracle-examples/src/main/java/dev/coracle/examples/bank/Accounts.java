@@ -4,19 +4,22 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.GroupType;
 import dev.coracle.QueryableStateMachine;
-import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
+import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The accounts of one shard. Only accounts that were opened take money. */
-public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Long, Accounts.Books>
-        implements QueryableStateMachine<Accounts.Request, Long> {
+public final class Accounts
+        implements ActiveStateMachine<Accounts.Request, Long>, QueryableStateMachine<Accounts.Request, Long> {
     /** The commands and queries. Each gives a balance, unless it says otherwise. */
     public sealed interface Request {}
 
@@ -48,36 +51,68 @@ public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Lo
     /** One account. */
     public record Account(long cents, long bookings) {}
 
-    /** The state. */
+    /** The state, as a snapshot has it. */
     public record Books(Map<String, Account> accounts) {}
 
+    private static final int MAX_HOLD_DAYS = 365;
+    private static final Codec<Books> BOOKS = Codec.records(Books.class);
+
     /** The type of the shards. */
-    public static final GroupType<Request, Long, Accounts> TYPE =
-            GroupType.of("accounts", group -> new Accounts(), Codec.records(Request.class), Codec.int64());
+    public static final GroupType<Request, Long, Accounts> TYPE = GroupType.of(
+                    "accounts", group -> new Accounts(), Codec.records(Request.class), Codec.int64())
+            .stateCodec(BOOKS)
+            .commandCheck(Accounts::check);
 
     /** The topic of the bookings. */
     public static final Topic<Booked> BOOKINGS = Topic.of("bookings", Codec.records(Booked.class));
 
     static final Recipient<Request> SHARDS = TYPE.recipient("accounts");
 
-    Accounts() {
-        super(new Books(Map.of()), Codec.records(Books.class), Accounts::rules);
+    private Map<String, Account> accounts = new HashMap<>();
+
+    Accounts() {}
+
+    /** Keeps incomplete commands out of the log, since an exception in {@code apply} would stop the shard. */
+    static void check(Request request) {
+        if (request instanceof Open open) {
+            require("account", open.account);
+        } else if (request instanceof Transfer transfer) {
+            require("from", transfer.from);
+            require("to", transfer.to);
+        } else if (request instanceof Credit credit) {
+            require("account", credit.account);
+            require("from", credit.from);
+        } else if (request instanceof Hold hold) {
+            require("account", hold.account);
+            require("duration", hold.duration);
+            if (hold.duration.isNegative() || hold.duration.toDays() >= MAX_HOLD_DAYS) {
+                throw new CommandRefusedException(
+                        "duration: " + hold.duration + " must be between 0 and " + MAX_HOLD_DAYS + " days");
+            }
+        }
     }
 
-    private static Next<Books, Long> rules(Books books, Request request, Effects<Request> effects) {
-        if (request instanceof Open open && !books.accounts.containsKey(open.account)) {
-            return book(books, open.account, new Account(0, 0), open.cents, effects);
+    private static void require(String field, @Nullable Object value) {
+        if (value == null) {
+            throw new CommandRefusedException(field + ": must not be missing");
+        }
+    }
+
+    @Override
+    public Long apply(Request request, Effects<Request> effects) {
+        if (request instanceof Open open && !accounts.containsKey(open.account)) {
+            return book(open.account, new Account(0, 0), open.cents, effects);
         } else if (request instanceof Transfer transfer && transfer.cents > 0) {
             effects.send(SHARDS.of(transfer.to), new Credit(transfer.to, transfer.cents, transfer.from));
-            return book(books, transfer.from, find(books, transfer.from), -transfer.cents, effects);
+            return book(transfer.from, find(transfer.from), -transfer.cents, effects);
         } else if (request instanceof Hold hold && hold.cents > 0) {
             effects.schedule(
                     "hold " + effects.entry().index(),
                     effects.now().plus(hold.duration),
                     new Credit(hold.account, hold.cents, hold.account));
-            return book(books, hold.account, find(books, hold.account), -hold.cents, effects);
+            return book(hold.account, find(hold.account), -hold.cents, effects);
         } else if (request instanceof Credit credit) {
-            return book(books, credit.account, find(books, credit.account), credit.cents, effects);
+            return book(credit.account, find(credit.account), credit.cents, effects);
         }
         throw new CommandRefusedException(request + " is not allowed");
     }
@@ -88,8 +123,8 @@ public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Lo
         return message.commandFor(SHARDS).map(Credit.class::cast).map(Credit::refund);
     }
 
-    private static Account find(Books books, String name) {
-        Account account = books.accounts.get(name);
+    private Account find(String name) {
+        Account account = accounts.get(name);
         if (account == null) {
             throw new CommandRefusedException("there is no account " + name);
         }
@@ -97,22 +132,31 @@ public final class Accounts extends ActiveValueStateMachine<Accounts.Request, Lo
     }
 
     /** A refusal also takes back the effects of its command. */
-    private static Next<Books, Long> book(
-            Books books, String name, Account before, long cents, Effects<Request> effects) {
+    private long book(String name, Account before, long cents, Effects<Request> effects) {
         Account after = new Account(before.cents + cents, before.bookings + 1);
         if (after.cents < 0) {
             throw new CommandRefusedException(name + " has only " + before.cents + " cents");
         }
         effects.emit(BOOKINGS, new Booked(name, after.bookings, cents));
-        Map<String, Account> accounts = new TreeMap<>(books.accounts);
         accounts.put(name, after);
-        return new Next<>(new Books(accounts), after.cents);
+        return after.cents;
     }
 
     @Override
     public Long query(Request question) {
         return question instanceof Bookings bookings
-                ? find(value(), bookings.account).bookings
-                : find(value(), ((Balance) question).account).cents;
+                ? find(bookings.account).bookings
+                : find(((Balance) question).account).cents;
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        Books copy = new Books(new HashMap<>(accounts));
+        return out -> out.write(BOOKS.encode(copy));
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        accounts = BOOKS.decode(in.readAllBytes()).accounts;
     }
 }

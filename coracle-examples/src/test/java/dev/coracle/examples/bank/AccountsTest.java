@@ -1,7 +1,9 @@
 package dev.coracle.examples.bank;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.CommandRefusedException;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.effects.Returned;
 import dev.coracle.examples.bank.Accounts.Balance;
@@ -11,8 +13,12 @@ import dev.coracle.examples.bank.Accounts.Hold;
 import dev.coracle.examples.bank.Accounts.Open;
 import dev.coracle.examples.bank.Accounts.Request;
 import dev.coracle.examples.bank.Accounts.Transfer;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -51,5 +57,36 @@ class AccountsTest {
                 .orElseThrow();
 
         assertThat(accounts.apply(refund, effects)).isEqualTo(100);
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // A decoded request can lack any field.
+    void commandsThatApplyCannotHandleAreRefused() {
+        for (Request request : List.of(
+                new Open(null, 1),
+                new Transfer(null, "bob", 1),
+                new Transfer("ann", null, 1),
+                new Credit(null, 1, "bob"),
+                new Credit("ann", 1, null),
+                new Hold(null, 1, Duration.ZERO),
+                new Hold("ann", 1, null),
+                new Hold("ann", 1, Duration.ofSeconds(Long.MAX_VALUE)))) {
+            assertThatThrownBy(() -> Accounts.check(request), "%s", request)
+                    .isInstanceOf(CommandRefusedException.class);
+        }
+        Accounts.check(new Transfer("ann", "bob", 1));
+    }
+
+    @Test
+    void aSnapshotHasNoLaterCommands() throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        try (var pinned = accounts.snapshot()) {
+            accounts.apply(new Transfer("ann", "bob", 30), effects);
+            pinned.writeTo(bytes);
+        }
+
+        accounts.restore(new ByteArrayInputStream(bytes.toByteArray()));
+
+        assertThat(accounts.apply(new Transfer("ann", "bob", 1), effects)).isEqualTo(99);
     }
 }
