@@ -188,7 +188,7 @@ public final class ClusterClient implements AutoCloseable {
      * and if that member's version does not tell. Asks nobody.
      */
     public Optional<ClusterKind> kind() {
-        return Optional.of(origin.members().kind())
+        return Optional.of(origin.cluster().kind())
                 .filter(kind -> !kind.isEmpty())
                 .map(ClusterKind::new);
     }

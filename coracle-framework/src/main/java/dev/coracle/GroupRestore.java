@@ -2,6 +2,7 @@ package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.HostBackup;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.Kinds;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class GroupRestore {
-    private final InputStream backup;
+    /** Null for an {@linkplain #empty empty} group. */
+    private final @Nullable InputStream backup;
 
     /** The type of a single group; null for a backup of hosts. */
     private final @Nullable String type;
@@ -43,7 +45,7 @@ public final class GroupRestore {
     private final Consumer<LastEvent> lastEvents;
 
     private GroupRestore(
-            InputStream backup,
+            @Nullable InputStream backup,
             @Nullable String type,
             Set<String> only,
             @Nullable String name,
@@ -83,9 +85,22 @@ public final class GroupRestore {
                 last -> {});
     }
 
+    /** An empty state for a group or shard that exists, but has neither a replica nor a backup left. It needs {@link #replacing}. */
+    public static GroupRestore empty(String group) {
+        return new GroupRestore(
+                null,
+                null,
+                Set.of(),
+                Objects.requireNonNull(group, "group"),
+                false,
+                false,
+                StoreRevisions.LARGE,
+                last -> {});
+    }
+
     /** Only some groups of a backup of hosts. The name of a set stands for all its shards. */
     public GroupRestore only(String... groups) {
-        if (groups.length == 0 || type != null) {
+        if (groups.length == 0 || type != null || backup == null) {
             throw new IllegalArgumentException("only: needs at least one name, and a backup of hosts");
         }
         return new GroupRestore(
@@ -121,6 +136,17 @@ public final class GroupRestore {
 
     /** Returns the names of the restored groups. */
     List<String> run(LiveRestore restore) throws IOException {
+        if (backup == null) {
+            List<String> groups = List.of(Objects.requireNonNull(name));
+            restore.run(
+                    new RestoreStep.Request(List.of(restore.declarationOf(groups.get(0))), groups, replaces),
+                    Backup.ofNothing(),
+                    List.of(true),
+                    publishes,
+                    revisions,
+                    lastEvents);
+            return groups;
+        }
         if (type != null) {
             return runOne(restore, type, List.of(true));
         }
@@ -159,7 +185,7 @@ public final class GroupRestore {
 
     private HostBackup readHead() throws IOException {
         try {
-            return HostBackup.read(backup);
+            return HostBackup.read(Objects.requireNonNull(backup));
         } catch (EOFException e) {
             throw new IOException("the backup ends too early", e);
         }
@@ -170,7 +196,7 @@ public final class GroupRestore {
         Declaration declared = new Declaration(groups.get(0), 0, new GroupTraits(itsType, Kinds.NONE, false), 0);
         restore.run(
                 new RestoreStep.Request(List.of(declared), groups, replaces),
-                backup,
+                Objects.requireNonNull(backup),
                 wanted,
                 publishes,
                 revisions,

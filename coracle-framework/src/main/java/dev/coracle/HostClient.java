@@ -6,6 +6,7 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.client.ClientOrigin;
@@ -38,6 +39,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Uses and administers the groups of {@link RaftHost}s from another process. It needs the address of one host, finds each group
@@ -54,6 +57,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #members} needs an administrator's certificate.
  */
 public final class HostClient implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long MAX_OPERATOR_BYTES = 1 << 20;
     private static final Pattern SHARD_NUMBER = Pattern.compile("/\\d{1,9}$");
 
@@ -413,18 +417,23 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Writes a backup of all groups, as {@link RaftHost#backup} does. Each comes from the first host that answers and runs it.
-     * Waits as long as {@link ClusterClient#backup} for each group.
+     * Waits as long as {@link ClusterClient#backup} for each group. Without a majority of the hosts, it logs the warnings of {@link #backupMatching}.
      *
      * @param out stays open
      * @throws IOException what the stream throws, or why a group has no backup
      */
     public void backup(OutputStream out) throws IOException {
-        backupMatching(group -> true, out);
+        backup(GroupSelection.matching(group -> true), out);
     }
 
-    /** The same for the groups whose names pass a test, including those that are created during the backup. */
-    public void backupMatching(Predicate<String> wanted, OutputStream out) throws IOException {
-        backup(GroupSelection.matching(wanted), out);
+    /**
+     * The same for the groups whose names pass a test, including those that are created during the backup.
+     *
+     * @return warnings, which are empty unless the hosts have no majority. Then the first says that the list of groups is unconfirmed,
+     *     and the others name the senders and recipients that the backup lacks
+     */
+    public List<String> backupMatching(Predicate<String> wanted, OutputStream out) throws IOException {
+        return writeBackup(GroupSelection.matching(wanted), out);
     }
 
     /**
@@ -438,7 +447,13 @@ public final class HostClient implements AutoCloseable {
     }
 
     void backup(GroupSelection selection, OutputStream out) throws IOException {
-        new HostBackups(calls, nonces.get()).write(selection, out);
+        writeBackup(selection, out).forEach(warning -> LOG.warn("{}", warning));
+    }
+
+    private List<String> writeBackup(GroupSelection selection, OutputStream out) throws IOException {
+        HostBackups backup = new HostBackups(calls, nonces.get());
+        backup.write(selection, out);
+        return backup.warnings();
     }
 
     /** Writes a backup of one group, which may be a shard, in the format of {@link Raft#backup}. See {@link #backup}. */

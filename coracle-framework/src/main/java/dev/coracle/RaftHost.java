@@ -328,7 +328,7 @@ public final class RaftHost implements AutoCloseable {
      * @param out stays open
      * @throws IOException what the stream throws, or if a group cannot be fetched. Where groups are created or placed at run time, they come from any host
      * @throws StorageException if a snapshot cannot be read
-     * @throws RaftException if the hosts or a group have no leader, or the replica of a group on every host does not run here
+     * @throws RaftException if the groups run on every host, and the hosts or a group have no leader, or its replica does not run here
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         backup(GroupSelection.matching(group -> true), out);
@@ -345,6 +345,15 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backup(GroupSelection selection, OutputStream out) throws IOException, StorageException {
+        // Such groups may serve while the catalogue cannot be read.
+        if (host.replicas().slots().stream()
+                .map(ReplicaSlot::row)
+                .anyMatch(row -> row != null
+                        && row.assignment() != null
+                        && selection.wanted().test(row.name()))) {
+            backupByClient(selection, out);
+            return;
+        }
         CatalogueState catalogue = readCatalogue();
         HostBackup head = selection.headOf(catalogue);
         List<GroupRow> rows = head.groups().stream().map(catalogue::require).toList();
@@ -354,14 +363,18 @@ public final class RaftHost implements AutoCloseable {
             rows.forEach(this::requireNotStopped);
         }
         if (placed || host.replicas().areChanging()) {
-            try (HostClient hosts = openClient()) {
-                hosts.backup(selection, out);
-            }
+            backupByClient(selection, out);
         } else if (connected) {
             host.backupAtOneMoment(catalogue, selection, out);
         } else {
             head.write(
                     (name, target) -> backupGroup(name, catalogue.require(name).id(), target), out);
+        }
+    }
+
+    private void backupByClient(GroupSelection selection, OutputStream out) throws IOException {
+        try (HostClient hosts = openClient()) {
+            hosts.backup(selection, out);
         }
     }
 

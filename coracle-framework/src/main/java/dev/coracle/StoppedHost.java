@@ -192,6 +192,17 @@ public final class StoppedHost implements AutoCloseable {
         restore.run(path);
     }
 
+    /**
+     * Begins a new cluster like {@link #restore}, but leaves the groups of a backup of hosts to {@link HostClient#restore}, for when
+     * they do not fit on one host. Until then no declaration creates them, and their requests are refused. The old cluster's clients follow.
+     */
+    public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
+            throws StartException, IOException, StorageException {
+        HostRestore restore = new HostRestore(World.real(), StoreRevisions.LARGE);
+        restore.addHost(backup, new HostRestore.Options(false, last -> {}));
+        restore.runWithoutGroups(dataDirectory);
+    }
+
     /** The host's id. */
     public long id() {
         return stored.file().id();

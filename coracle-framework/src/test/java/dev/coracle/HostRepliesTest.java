@@ -90,7 +90,7 @@ class HostRepliesTest {
                 List.of(Member.voter(2, "h:1")),
                 List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
                 List.of());
-        assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_WARNINGS);
+        assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_WARNINGS + "00000000");
         assertThat(HostStatusCall.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "00000000ff")))
                 .isEqualTo(content);
     }

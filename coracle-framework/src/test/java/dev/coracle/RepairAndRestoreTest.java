@@ -120,6 +120,12 @@ class RepairAndRestoreTest {
         awaitThreeVoters("g");
         assertThat(hosts.get(2).replica("g").orElseThrow().id()).isNotEqualTo(old.id());
         assertThat(total(2, "g")).isEqualTo(5);
+
+        Raft<?, ?, ?> fresh = hosts.get(2).replica("g").orElseThrow();
+        fresh.close();
+        assertThatThrownBy(() -> client.transferLeadership("g", 2).join())
+                .hasMessageContaining("node 2")
+                .hasMessageNotContaining(Long.toString(fresh.id()));
     }
 
     @ParameterizedTest
@@ -219,7 +225,13 @@ class RepairAndRestoreTest {
 
         RaftClient<Long, Long> handle = hosts.get(2).client("s/1", SUM);
         client.delete("t").join();
+        long replaced = hosts.get(1).replica("s/1").orElseThrow().clusterId();
         assertThat(client.restore(from(backup).replacing())).containsExactly("s/0", "s/1", "t");
+        assertThat(IntStream.rangeClosed(1, 3)
+                        .boxed()
+                        .flatMap(host -> hosts.get(host).replica("s/1").stream())
+                        .map(Raft::clusterId))
+                .doesNotContain(replaced);
         assertThat(add("t", 1)).isEqualTo(5);
         Stream.of("s/0", "s/1", "t", "copy").forEach(this::awaitThreeVoters);
         assertThat(handle.query(0L).join()).isEqualTo(20);

@@ -226,4 +226,18 @@ class HostedStoreTest {
             }
         }
     }
+
+    @Test
+    @Tag("slow")
+    void aNewClientConnectsWithoutAMajorityOfTheHosts() throws Exception {
+        hosts.setType(Store.TYPE.replicas(1));
+        RaftHost first = hosts.add();
+        hosts.add().close();
+        while (first.memberStatus().join().leader() != 0) {
+            Thread.yield();
+        }
+        try (Store store = Hosts.patient().connect(client -> client.addresses(first.raftAddress()))) {
+            assertThat(store.counter("a").add(1)).isOne();
+        }
+    }
 }

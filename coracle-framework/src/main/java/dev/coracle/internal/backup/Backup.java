@@ -2,10 +2,15 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.state.SkipFlag;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -73,6 +78,21 @@ public final class Backup {
             out.writeInt((int) checked.getChecksum().getValue());
         }
         out.flush();
+    }
+
+    /** The backup of a group that has applied nothing. */
+    public static InputStream ofNothing() throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try {
+            write(
+                    new BackupHead(0, "", 0, 0, "", new SnapshotMetadata(0, 0, ConfState.EMPTY), 0, 0, Kinds.NONE),
+                    InputStream.nullInputStream(),
+                    sink -> {},
+                    out);
+        } catch (StorageException e) {
+            throw new IOException(e);
+        }
+        return new ByteArrayInputStream(out.toByteArray());
     }
 
     static void writePiece(byte[] bytes, DataOutputStream out) throws IOException {

@@ -1,14 +1,18 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Writes a backup of groups while they send each other messages, and are created, deleted and moved. It has no message that was received
@@ -60,7 +64,12 @@ public final class ConsistentBackup {
     /** Writes a {@link HostBackup}. The stream stays open. */
     public void write(OutputStream out) throws IOException, StorageException {
         try (parts) {
-            cut().write(parts::write, out);
+            HostBackup head = cut();
+            Consumer<String> doubts = hosts.doubts();
+            if (doubts != null) {
+                nameMissing(head.groups(), doubts);
+            }
+            head.write(parts::write, out);
         }
     }
 
@@ -68,6 +77,26 @@ public final class ConsistentBackup {
     public void writeGroup(OutputStream out) throws IOException, StorageException {
         try (parts) {
             parts.write(cut().groups().get(0), out);
+        }
+    }
+
+    /** The groups themselves know their senders and recipients, also those of which no host that answers has heard. */
+    private void nameMissing(List<String> groups, Consumer<String> doubts) throws IOException {
+        Set<String> known = new HashSet<>(groups);
+        for (String group : groups) {
+            List<String> partners = parts.partnersOf(group);
+            if (partners == null) {
+                doubts.accept("the backup may lack senders or recipients of \"" + group
+                        + "\", whose host is too old to tell");
+                continue;
+            }
+            for (String partner : partners) {
+                for (String name : GroupNames.ofSet(partner, catalogue.shards().getOrDefault(partner, 0))) {
+                    if (known.add(name)) {
+                        doubts.accept("the backup lacks \"" + name + "\", a sender or recipient of \"" + group + "\"");
+                    }
+                }
+            }
         }
     }
 

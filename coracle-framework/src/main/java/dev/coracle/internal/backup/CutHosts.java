@@ -4,12 +4,18 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The hosts as one {@link ConsistentBackup} reaches them. Waiting for a future lets simulated time pass. */
 public interface CutHosts {
-    /** Reads linearizably. */
+    /** Reads linearizably, unless there are {@link #doubts}. */
     CatalogueState readCatalogue() throws IOException;
+
+    /** Takes a sentence for each group that the backup lacks. Null while a majority of the hosts has confirmed each read. */
+    default @Nullable Consumer<String> doubts() {
+        return null;
+    }
 
     /** The ids of the hosts as of the last read, the preferred source first. */
     List<Long> ids();

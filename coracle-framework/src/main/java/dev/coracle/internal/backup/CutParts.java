@@ -180,6 +180,21 @@ final class CutParts implements AutoCloseable {
         }
     }
 
+    /** The groups and sets with which a group exchanges messages; null if its host does not tell. */
+    @Nullable
+    List<String> partnersOf(String group) throws IOException {
+        Part part = parts.get(group);
+        if (part == null || !part.begun) {
+            return List.of();
+        }
+        ByteReader reply = fetch(part, CutRequest.Step.PARTNERS, group);
+        try {
+            return reply.hasMore() ? reply.list("partners", each -> each.text("name")) : null;
+        } catch (MalformedException e) {
+            throw failed(group, e);
+        }
+    }
+
     void write(String group, OutputStream out) throws IOException, StorageException {
         Part part = parts.get(group);
         if (part == null) {
@@ -236,7 +251,8 @@ final class CutParts implements AutoCloseable {
 
     private static IOException failed(String group, Exception cause) {
         return new IOException(
-                "the backup of group \"" + group + "\" failed: " + cause.getMessage() + ". " + HostBackup.LEAVE_OUT,
+                "the backup of group \"" + group + "\" failed: "
+                        + ReplicaRow.namingHosts(String.valueOf(cause.getMessage())) + ". " + HostBackup.LEAVE_OUT,
                 cause);
     }
 

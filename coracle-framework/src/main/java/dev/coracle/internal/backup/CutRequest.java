@@ -31,7 +31,9 @@ public record CutRequest(Step step, long backup, String group, long mark) {
         HOLD,
         RESUME,
         /** Lets the group take back its messages to deleted groups. The reply is current: has begun, mark. */
-        PROBE
+        PROBE,
+        /** The reply lists the groups and sets with which the group exchanges messages. */
+        PARTNERS
     }
 
     public byte[] encode() {

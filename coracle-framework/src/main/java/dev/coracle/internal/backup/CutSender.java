@@ -165,6 +165,10 @@ public final class CutSender implements AutoCloseable {
                                 reply,
                                 index -> worker.execute(() -> probe(source, request.mark(), deadlineNanos, reply))));
             }
+            case PARTNERS ->
+                reply.done(new ByteWriter()
+                        .list(partOf(cut, request).source.effects().partners(), (name, out) -> out.text(name))
+                        .toByteArray());
             case CLOSE -> {
                 end(request.backup());
                 reply.done(new byte[0]);

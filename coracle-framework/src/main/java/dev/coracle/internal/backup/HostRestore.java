@@ -4,6 +4,7 @@ import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
@@ -20,6 +21,8 @@ import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.Agent;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
@@ -30,11 +33,14 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.WalOptions;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.SharedLogOptions;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +48,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /** Founds a cluster of one host from backups. Used once: add the backups, then {@link #run}. */
@@ -124,9 +131,7 @@ public final class HostRestore {
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
             Version required = Version.ofHosts(false);
-            SharedLogOptions logOptions = SharedLogOptions.of(
-                    WalOptions.DEFAULTS, world.threads().heap().maxBytes());
-            try (HostStorage files = new HostStorage(world.disk(), path, logOptions)) {
+            try (HostStorage files = openFiles(path)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
                 Backup.Reader reader = first;
@@ -151,22 +156,62 @@ public final class HostRestore {
                 writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
                 root.syncCommit();
             }
-            long clusterId = ClusterIds.restored(world.random().nextLong());
-            directory.setAwaitsVote(false);
-            directory.setFounder(false);
-            directory.setClusterFile(RestoredLog.clusterFile(origin, clusterId, origin.clusterName(), id, Kinds.HOST)
-                    .withFloor(required));
+            finish(directory, origin, id, required);
         }
         reports.forEach(Runnable::run);
     }
 
-    private void requireComplete() throws StartException {
+    /** Like {@link #run}, but only checks the groups, and keeps their names for a restore into the running cluster. */
+    public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
+        requireGroups();
+        List<BackupHead> heads = new ArrayList<>();
+        for (InputStream stream : streams.values()) {
+            Backup.Reader reader = new Backup.Reader(stream);
+            reader.data().transferTo(OutputStream.nullOutputStream());
+            reader.readEntries(entry -> {});
+            heads.add(reader.head());
+        }
+        BackupHead origin = heads.get(0);
+        long id = Math.max(1, ReplicaRow.hostOf(origin.id()));
+        try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
+            directory.beginRestore();
+            try (HostStorage files = openFiles(path)) {
+                LogStore root = files.openLog(HostStorage.ROOT);
+                new Writer(world, path, files, root.housekeeping(), id, revisions)
+                        .foundRoot(root, origin, CatalogueState.awaiting(id, declarations.keySet()));
+            }
+            finish(directory, origin, id, Version.PLACEMENT);
+        }
+    }
+
+    private HostStorage openFiles(Path path) throws StorageException {
+        return new HostStorage(
+                world.disk(),
+                path,
+                SharedLogOptions.of(WalOptions.DEFAULTS, world.threads().heap().maxBytes()));
+    }
+
+    private void finish(DataDirectory directory, BackupHead origin, long id, Version required) throws StorageException {
+        long clusterId = ClusterIds.restored(world.random().nextLong());
+        directory.setAwaitsVote(false);
+        directory.setFounder(false);
+        directory.setClusterFile(RestoredLog.clusterFile(origin, clusterId, origin.clusterName(), id, Kinds.HOST)
+                .withFloor(required));
+    }
+
+    private void requireGroups() throws StartException {
         if (streams.isEmpty()) {
             throw refused("the backups hold no group");
         }
+    }
+
+    private void requireComplete() throws StartException {
+        requireGroups();
         if (streams.size() > CatalogueState.MAX_REPLICAS) {
-            throw refused("the backups hold " + streams.size() + " groups, and one host runs at most "
-                    + CatalogueState.MAX_REPLICAS + ". Start enough empty hosts, and restore into the running cluster");
+            throw refused(
+                    "the backups hold " + streams.size() + " groups, and one host runs at most "
+                            + CatalogueState.MAX_REPLICAS
+                            + ". Use `cluster restore --without-groups`, let enough hosts join, and restore into the running cluster");
         }
         SmallRevisions.requireStore(revisions, declarations.values());
         for (Declaration declared : declarations.values()) {
@@ -211,6 +256,24 @@ public final class HostRestore {
                 group.release(restored, last, row.clusterId());
             }
             return restored;
+        }
+
+        /** Begins the root group with a snapshot of a catalogue. */
+        void foundRoot(LogStore root, BackupHead origin, CatalogueState catalogue)
+                throws IOException, StorageException {
+            MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());
+            SortedMap<Long, MemberTable.Details> members = Ids.byId();
+            members.put(id, details);
+            MemberTable table = new MemberTable(members, Ids.sorted(List.of()), id + 1, Version.PLACEMENT);
+            SnapshotMetadata snapshot = new SnapshotMetadata(1, 1, ConfState.ofVoters(id));
+            makeRoom(root, 0);
+            RestoredLog.Snapshots.of(files.snapshotFiles(HostStorage.ROOT), root)
+                    .write(
+                            snapshot,
+                            new SnapshotHead(table, Sessions.none(), null),
+                            new ByteArrayInputStream(catalogue.encode()));
+            found(root, snapshot.id(), origin, MemberContext.encode(details), Version.PLACEMENT);
+            root.syncCommit();
         }
 
         EntryId found(LogStore log, EntryId last, BackupHead backup, Bytes details, Version required)

@@ -25,7 +25,7 @@ public enum RestoreStep {
     /** Drops the logs with some keys. */
     ABORT,
     COMMIT,
-    /** Replies when the receiver's replica of a group has started from its log. */
+    /** Replies when the receiver's replica of a group has started from its log, and the one that it replaces takes no more requests. */
     AWAIT,
     /** The reply has the receiver's time, and the cluster id and the term of each of its replicas. Release 4d560711 lacks this step. */
     TERMS;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,18 @@ public record CatalogueState(
 
     /** Adds deletions, and rows that are created or seeded. It is likewise written only if there are any. */
     private static final int VERSION = 3;
+
+    /** The catalogue of one host whose groups are still to be restored. They count as deleted, so that no declaration creates them empty. */
+    public static CatalogueState awaiting(long host, Collection<String> names) {
+        return new CatalogueState(
+                List.of(host),
+                Rows.EMPTY,
+                EMPTY.shards,
+                names.size() + 1L,
+                1,
+                false,
+                new Deletions(Deletions.NONE.pending(), new TreeSet<>(names)));
+    }
 
     private static void requireDistinctNumbers(Collection<GroupRow> rows, long nextGroup, long nextKey) {
         Set<Long> ids = new HashSet<>();

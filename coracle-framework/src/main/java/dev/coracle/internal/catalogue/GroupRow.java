@@ -1,6 +1,5 @@
 package dev.coracle.internal.catalogue;
 
-import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -136,11 +135,13 @@ public record GroupRow(
         return order.isEmpty() ? 0 : ReplicaRow.hostOf(order.get(0));
     }
 
-    /** Replaces the ids of this group's members in a text by those of their hosts, which are what operators know. */
+    /** Like {@link ReplicaRow#namingHosts}, and also for the bare ids of this group's members, as in a list. */
     public String namingHosts(String text) {
-        String named = text;
+        String named = ReplicaRow.namingHosts(text);
         for (ReplicaRow replica : replicas) {
-            named = named.replace(Ids.nameOf(replica.memberId()), Ids.nameOf(replica.host()));
+            if (replica.memberId() != replica.host()) {
+                named = named.replaceAll("\\b" + replica.memberId() + "\\b", Long.toString(replica.host()));
+            }
         }
         return named;
     }

@@ -1,8 +1,10 @@
 package dev.coracle.internal.catalogue;
 
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import java.util.regex.Pattern;
 
 /**
  * A replica that the catalogue has placed on a host.
@@ -14,6 +16,14 @@ import dev.coracle.internal.bytes.ByteWriter;
 public record ReplicaRow(long memberId, long key, boolean leaving) {
     /** The highest id of a host. */
     public static final long MAX_HOST_ID = 0xffff_ffffL;
+
+    /** As {@code Ids.nameOf} writes the id of a replica that was added after its group's creation. */
+    private static final Pattern MEMBER = Pattern.compile("\\bnode (\\d{10,18})\\b");
+
+    /** Replaces the members in a text about a hosted group by their hosts, which are what operators know. */
+    public static String namingHosts(String text) {
+        return MEMBER.matcher(text).replaceAll(member -> Ids.nameOf(hostOf(Long.parseLong(member.group(1)))));
+    }
 
     /** The id of the host of a member. */
     public static long hostOf(long memberId) {

@@ -73,6 +73,7 @@ public final class ClusterBinding {
     private volatile long id;
     private volatile MemberList members = NO_MEMBERS;
     private volatile boolean wrapsResults;
+    private volatile String hintedKind = Kinds.NONE;
     private String name;
     private long replyCount;
 
@@ -95,6 +96,11 @@ public final class ClusterBinding {
 
     MemberList members() {
         return members;
+    }
+
+    /** What the cluster runs. Until the client is bound, the last reply tells. Any thread may call. */
+    public String kind() {
+        return id == 0 ? hintedKind : members.kind();
     }
 
     /** Whether results are wrapped by {@code Codec.nullable}, as last announced. Any thread may call. */
@@ -157,6 +163,7 @@ public final class ClusterBinding {
                             MembersReply reply = new MembersReply(found.id(), address, list);
                             if (id == 0 && !reply.knowsLeader()) {
                                 list.members().forEach(member -> hints.put(member.address(), found));
+                                hintedKind = list.kind();
                                 return reply;
                             }
                             if (id == 0) {

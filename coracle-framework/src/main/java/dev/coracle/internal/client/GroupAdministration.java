@@ -21,6 +21,7 @@ import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.Receiver;
 import dev.coracle.internal.verify.Verifier;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.io.IOException;
 import java.time.Duration;
@@ -119,7 +120,12 @@ public final class GroupAdministration {
                             requests.route(),
                             new TransferTask(group.on(host).id()),
                             deadlineNanos,
-                            completing(done, requests))
+                            Replies.of(
+                                    done::complete,
+                                    failure -> done.completeExceptionally(requests.exception(new Failure(
+                                            failure.kind(),
+                                            failure.leader(),
+                                            group.row().namingHosts(failure.text()))))))
                     .begin();
             return done.thenApply(any -> null);
         });
@@ -168,7 +174,12 @@ public final class GroupAdministration {
                         return run(name, calls.timeout(), group -> {
                             PendingRequests requests = groups.forOperator(group.row());
                             CompletableFuture<A> answer = new CompletableFuture<>();
-                            new Attempt<>(requests.route(), task, deadlineNanos, completing(answer, requests)).begin();
+                            new Attempt<>(
+                                            requests.route(),
+                                            task,
+                                            deadlineNanos,
+                                            ControlClient.explaining(task, completing(answer, requests)))
+                                    .begin();
                             return answer.thenApply(result);
                         });
                     }
@@ -223,6 +234,6 @@ public final class GroupAdministration {
     }
 
     private static CompletionException failure(String text) {
-        return new CompletionException(new IOException(text));
+        return new CompletionException(new IOException(ReplicaRow.namingHosts(text)));
     }
 }

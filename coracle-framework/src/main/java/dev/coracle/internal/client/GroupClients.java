@@ -89,6 +89,11 @@ public final class GroupClients {
         }
 
         @Override
+        public boolean isHosted() {
+            return true;
+        }
+
+        @Override
         public @Nullable Throwable failure() {
             return null;
         }

@@ -1,6 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
+import dev.coracle.Member;
 import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
@@ -156,6 +157,7 @@ final class GroupLookups {
             cluster.bindToHosts(host);
         }
         if (host.clusterId() != cluster.id()) {
+            suspectBystanders(host, reply);
             throw new CompletionException(new IOException(host.address() + ": no leader is known there"));
         }
         Map<String, GroupLocations.Location> found = new HashMap<>();
@@ -180,6 +182,18 @@ final class GroupLookups {
         }
         if (knowsAll) {
             suspects.remove(host.address());
+        }
+    }
+
+    /** Only a host with a replica can name a group's leader, so the next lookup asks those first. */
+    private void suspectBystanders(MembersReply asked, GroupLocations reply) {
+        for (Member host : asked.list().members()) {
+            if (!reply.found().isEmpty()
+                    && reply.found().stream()
+                            .allMatch(location -> location.row().replicaOn(host.id()) == null)) {
+                suspects.remove(host.address());
+                suspects.add(host.address());
+            }
         }
     }
 

@@ -29,10 +29,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches one backup of hosted groups. Blocks the calling thread. */
 public final class HostBackups {
+    private static final String UNCONFIRMED =
+            "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any group that only the silent hosts know";
+
     private final OperatorCalls calls;
     private final CatalogueState catalogue;
 
@@ -45,6 +50,10 @@ public final class HostBackups {
     private final boolean needsCut;
 
     private final long number;
+    private final List<String> warnings = new ArrayList<>();
+
+    /** Whether any read of the catalogue was without a majority. */
+    private boolean unconfirmed;
 
     /**
      * Asks for the hosts and their groups.
@@ -63,18 +72,50 @@ public final class HostBackups {
     private CatalogueReply read() throws IOException {
         Duration timeout = calls.timeout();
         MembersReply found = await("finding a host", calls.run(timeout, calls::find));
-        byte[] request = CatalogueReply.request(Attempt.forwardedTimeout(timeout.toNanos()));
+        addresses.clear();
+        addresses.put(idOf(found), found.address());
+        found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
+        if (unconfirmed || !found.knowsLeader()) {
+            KnownCatalogues known = KnownCatalogues.ask(calls, found, addresses);
+            CatalogueState latest = known.latest();
+            if (latest != null && (unconfirmed || !known.majorityRuns())) {
+                return acceptUnconfirmed(latest);
+            }
+        }
+        try {
+            return readConfirmed(found);
+        } catch (IOException e) {
+            // The hosts may have lost their leader just now, or be cut off from each other.
+            KnownCatalogues known = KnownCatalogues.ask(calls, found, addresses);
+            CatalogueState latest = known.latest();
+            if (latest == null || (known.majorityRuns() && found.knowsLeader())) {
+                throw e;
+            }
+            return acceptUnconfirmed(latest);
+        }
+    }
 
-        CatalogueReply reply = await(
+    private CatalogueReply acceptUnconfirmed(CatalogueState latest) {
+        unconfirmed = true;
+        return new CatalogueReply(latest, true);
+    }
+
+    /** What is doubtful about the backup that was written, a sentence each. */
+    public List<String> warnings() {
+        return unconfirmed
+                ? Stream.concat(Stream.of(UNCONFIRMED), warnings.stream()).toList()
+                : List.of();
+    }
+
+    private CatalogueReply readConfirmed(MembersReply found) throws IOException {
+        Duration timeout = calls.timeout();
+        byte[] request = CatalogueReply.request(Attempt.forwardedTimeout(timeout.toNanos()));
+        return await(
                 "reading the list of groups",
                 calls.run(
                         timeout,
                         () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
                                 .thenApply(Calls.decoding(found.address(), CatalogueReply::decode))));
-        addresses.clear();
-        addresses.put(idOf(found), found.address());
-        found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
-        return reply;
     }
 
     /** The client may reach a host under another address than the hosts do, as through a tunnel. */
@@ -134,6 +175,11 @@ public final class HostBackups {
         @Override
         public CatalogueState readCatalogue() throws IOException {
             return read().catalogue();
+        }
+
+        @Override
+        public @Nullable Consumer<String> doubts() {
+            return unconfirmed ? warnings::add : null;
         }
 
         @Override

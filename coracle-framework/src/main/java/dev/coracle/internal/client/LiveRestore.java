@@ -15,6 +15,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueCommand.Found;
+import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.Founding;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupTraits;
@@ -22,6 +23,7 @@ import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.StorageException;
@@ -56,6 +58,7 @@ public final class LiveRestore {
 
     private final List<LastEvent> lastEvents = new ArrayList<>();
     private final ReplacedTerms terms;
+    private final ReplacedReplicas replaced;
     private long renewedNanos;
 
     /** Asks for the hosts. */
@@ -65,7 +68,18 @@ public final class LiveRestore {
         this.world = world;
         hosts = await(calls.run(calls.timeout(), calls::find));
         terms = new ReplacedTerms(calls, hosts, world);
+        replaced = new ReplacedReplicas(calls, hosts);
         renewedNanos = world.clock().nanoTime();
+    }
+
+    /** The declaration of an existing group, or of a shard's set. */
+    public Declaration declarationOf(String group) throws IOException {
+        GroupLocations.Location found = replaced.locate(List.of(group)).stream()
+                .findFirst()
+                .orElseThrow(() -> new IOException("there is no group \"" + group
+                        + "\"; the name of a shard ends with its number, as in carts/0"));
+        return new Declaration(
+                GroupNames.setOf(group), found.shards(), found.row().traits(), 0);
     }
 
     /**
@@ -106,6 +120,7 @@ public final class LiveRestore {
                 await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
                         .thenApply(done -> true));
             }
+            replaced.find(plan.foundings(), terms::hasAnswered);
             renew();
         } catch (IOException | StartException | StorageException e) {
             abort();
@@ -124,6 +139,7 @@ public final class LiveRestore {
                                 new Found(plan.declarations(), plan.foundings(), required.application())))
                         .int64(leftNanos()));
         lastEvents.forEach(listener);
+        replaced.awaitStops();
         for (Founding founding : plan.foundings()) {
             try {
                 call(

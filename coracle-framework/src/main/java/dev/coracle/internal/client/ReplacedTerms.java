@@ -14,8 +14,11 @@ import dev.coracle.internal.rpc.Calls;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,8 @@ final class ReplacedTerms {
     /** The highest term of any replica, by the cluster id of its group. */
     private final Map<Long, Long> terms = new HashMap<>();
 
+    private final Set<Long> answered = new HashSet<>();
+
     /** How far the median of the hosts' clocks is ahead of this machine's. */
     private long aheadMillis;
 
@@ -46,10 +51,12 @@ final class ReplacedTerms {
 
     void ask() throws IOException {
         List<Answer> answers = new ArrayList<>();
-        for (CompletableFuture<Answer> answer :
-                hosts.list().members().stream().map(this::ask).toList()) {
+        Map<Long, CompletableFuture<Answer>> asked = new TreeMap<>();
+        hosts.list().members().forEach(host -> asked.put(host.id(), ask(host)));
+        for (Map.Entry<Long, CompletableFuture<Answer>> host : asked.entrySet()) {
             try {
-                answers.add(FetchedData.await(answer));
+                answers.add(FetchedData.await(host.getValue()));
+                answered.add(host.getKey());
             } catch (IOException silent) {
                 // The hosts refuse to replace a group while half of its replicas are silent.
             }
@@ -91,6 +98,10 @@ final class ReplacedTerms {
                         status.groups().stream()
                                 .map(group -> Map.entry(group.clusterId(), group.term()))
                                 .toList()));
+    }
+
+    boolean hasAnswered(long host) {
+        return answered.contains(host);
     }
 
     /** The lowest first term of a restored group. */

@@ -12,7 +12,7 @@ record StoreLocator(ClusterBinding cluster, Locator members, Locator group) impl
     static final ExpectedGroup GROUP = new ExpectedGroup(Kinds.STORE, Kinds.STORE, Kinds.STORE, "", 0);
 
     private boolean isHosted() {
-        return cluster.members().kind().equals(Kinds.HOST);
+        return cluster.kind().equals(Kinds.HOST);
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.member.GroupCalls;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
@@ -66,9 +67,9 @@ final class CallTable implements CallHandler {
     static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
         return Replies.of(result -> responder.answer(encoder.apply(result)), failure -> {
             if (failure.certainty() == Failure.Certainty.UNKNOWN) {
-                responder.unknown(failure.text());
+                responder.unknown(ReplicaRow.namingHosts(failure.text()));
             } else {
-                responder.refuse(failure.text());
+                responder.refuse(ReplicaRow.namingHosts(failure.text()));
             }
         });
     }

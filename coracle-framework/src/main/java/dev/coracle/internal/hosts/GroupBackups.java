@@ -7,6 +7,7 @@ import dev.coracle.internal.backup.CutSender;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
@@ -30,6 +31,7 @@ record GroupBackups(
                 (in, responder) -> responder.refuse(
                         Phrase.IS_HOST.words() + " with many groups: take its backup with a HostClient"));
         table.on(CallKind.CATALOGUE, this::sendCatalogue);
+        table.on(CallKind.KNOWN_CATALOGUE, (in, responder) -> sendKnownCatalogue(responder));
         table.on(CallKind.GROUP_CUT, this::cut);
         table.on(CallKind.GROUP_BACKUP, this::sendGroup);
     }
@@ -60,6 +62,18 @@ record GroupBackups(
                 Replies.of(
                         index -> responder.answer(new CatalogueReply(catalogue.state(), needsCut).encode()),
                         failure -> responder.refuse(failure.text())));
+    }
+
+    private void sendKnownCatalogue(Responder responder) {
+        RaftNode node = root.get();
+        if (node == null || !catalogue.state().hasAssignments()) {
+            responder.refuse("it knows no group that can serve without a majority of the hosts");
+        } else {
+            responder.answer(new ByteWriter()
+                    .int64(node.view().applied())
+                    .bytes(catalogue.state().forClients().encode())
+                    .toByteArray());
+        }
     }
 
     private void sendGroup(ByteReader in, Responder responder) throws MalformedException {

@@ -144,7 +144,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 threads.codecs(),
                 context.results());
         requests = new PendingRequests(
-                new MemberOrigin(route, resources.callbacks, node, view, counters),
+                new MemberOrigin(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
                 settings.maxPendingBytes,
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout);

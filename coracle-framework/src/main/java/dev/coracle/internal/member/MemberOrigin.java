@@ -13,7 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A member as the origin of its application's requests. */
 record MemberOrigin(
-        Route route, CallbackDispatcher callbacks, NodeSlot node, MemberView view, ActivityCounters counters)
+        Route route,
+        CallbackDispatcher callbacks,
+        NodeSlot node,
+        MemberView view,
+        ActivityCounters counters,
+        boolean isHosted)
         implements RequestOrigin {
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {

@@ -5,6 +5,7 @@ import dev.coracle.RaftException;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -157,12 +158,19 @@ public final class PendingRequests {
             // The command may have been the one that stopped the member.
             cause = origin.failure();
         }
-        String text = failure.text();
+        String text = textOf(failure);
         if (triedElsewhere && certainty != RaftException.Certainty.UNKNOWN) {
             certainty = RaftException.Certainty.UNKNOWN;
             text += "; the command may have been applied before the session was resumed";
         }
         return new RaftException(kind, certainty, origin.leader(failure.leader()), text, cause);
+    }
+
+    /** The text of a refused command is the application's own. */
+    private String textOf(Failure failure) {
+        return origin.isHosted() && failure.kind() != Failure.Kind.COMMAND_REFUSED
+                ? ReplicaRow.namingHosts(failure.text())
+                : failure.text();
     }
 
     /** One request. Its bytes count as pending from admission until it completes its promise. */
@@ -240,7 +248,7 @@ public final class PendingRequests {
                     RaftException.Kind.TIMED_OUT,
                     RaftException.Certainty.RETRY,
                     origin.leader(RawNode.NONE),
-                    failure.text(),
+                    textOf(failure),
                     null));
         }
 

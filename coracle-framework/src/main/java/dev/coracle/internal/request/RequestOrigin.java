@@ -19,6 +19,11 @@ public interface RequestOrigin {
     @Nullable
     Throwable failure();
 
+    /** Whether the requests go to a group on hosts, so that their errors name hosts in place of members. */
+    default boolean isHosted() {
+        return false;
+    }
+
     /** Called when a command has failed and will not be retried. */
     default void commandFailed(RaftException.Kind kind) {}
 

@@ -171,6 +171,9 @@ public enum CallKind {
     /** Finds or accepts the gaps in the messages between all groups, and returns a {@code GapReport}. */
     GAPS(111, Role.ADMINISTRATOR, Purpose.OPERATION),
 
+    /** The catalogue as the receiver has applied it, for a backup without a majority of the hosts. */
+    KNOWN_CATALOGUE(120, Role.ADMINISTRATOR, Purpose.OPERATION),
+
     /** Stands for every number that this version does not know. Never sent. */
     UNKNOWN(0, Role.MEMBER, Purpose.OPERATION);
 

@@ -20,6 +20,8 @@ public final class ClusterProblems {
     /** With less free space, a disk may fill up before an operator can react. */
     private static final long MIN_FREE_BYTES = 1L << 30;
 
+    private static final String UNSERVED = "groups that no host serves as their leader, so that their requests fail: ";
+
     private final List<MemberReport> reports;
     private final List<String> found = new ArrayList<>();
 
@@ -30,8 +32,10 @@ public final class ClusterProblems {
     /** The problems, most severe first; empty for a healthy cluster. */
     public static List<String> of(List<MemberReport> reports) {
         ClusterProblems problems = new ClusterProblems(reports);
-        problems.checkLeader();
-        problems.checkGroups();
+        if (!problems.maybeReportOutageOfHosts()) {
+            problems.checkLeader();
+            problems.checkGroups();
+        }
         problems.checkReachability();
         problems.checkMembers();
         return List.copyOf(problems.found);
@@ -43,6 +47,31 @@ public final class ClusterProblems {
                 .max(Comparator.comparingLong(MemberReport::term))
                 .map(MemberReport::vitals)
                 .orElse(Vitals.UNKNOWN);
+    }
+
+    /** Groups on some of the hosts can serve while the hosts have no leader. A learner goes on naming the last one. */
+    private boolean maybeReportOutageOfHosts() {
+        int groups = reports.stream()
+                .mapToInt(report -> report.groups().groups())
+                .max()
+                .orElse(0);
+        int serving = Math.min(
+                groups,
+                reports.stream()
+                        .mapToInt(report ->
+                                report.groups().leading() - report.groups().stalled())
+                        .sum());
+        if (serving <= 0 || reports.stream().anyMatch(report -> isVoter(report) && report.leader() != 0)) {
+            return false;
+        }
+        found.add("the hosts have no leader, which needs a majority of them, but " + serving + " of " + groups
+                + " groups serve: their commands, queries and backups work");
+        found.add(
+                "until the hosts have a leader, no host can join or be removed, and no group can be created, deleted, moved, recovered or restored");
+        if (serving < groups) {
+            found.add(UNSERVED + (groups - serving));
+        }
+        return true;
     }
 
     private void checkLeader() {
@@ -66,7 +95,7 @@ public final class ClusterProblems {
     private void checkGroups() {
         int unserved = GroupCounts.unserved(reports);
         if (unserved > 0) {
-            found.add("groups that no host serves as their leader, so that their requests fail: " + unserved);
+            found.add(UNSERVED + unserved);
         }
     }
 

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group, and behind the list of assigned groups, which is left out if it is empty. */
+/** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group, and behind the list of assigned groups, which older versions leave out if it is empty. */
 public final class HostStatusCall {
     /** By their numbers on the wire. Only append to this list. */
     private static final List<GroupStatus.State> STATES =
@@ -78,12 +78,10 @@ public final class HostStatusCall {
         ByteWriter out = MemberList.writeMembers(content.hosts(), new ByteWriter().int64(content.id()));
         out.int32(content.replicas().size());
         content.replicas().forEach(replica -> out.bytes(encodeReplica(replica)));
-        if (!content.assigned().isEmpty()) {
-            out.int32(content.assigned().size());
-            content.assigned()
-                    .forEach(group ->
-                            out.text(group.name()).int32(group.replicas()).ids(group.hosts()));
-        }
+
+        out.int32(content.assigned().size());
+        content.assigned()
+                .forEach(group -> out.text(group.name()).int32(group.replicas()).ids(group.hosts()));
         return out.toByteArray();
     }
 

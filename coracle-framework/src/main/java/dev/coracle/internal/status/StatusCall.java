@@ -151,14 +151,13 @@ public final class StatusCall {
         report.usage()
                 .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
         GroupCounts groups = report.groups();
-        if (groups.isKnown()) {
-            out.int32(groups.groups())
-                    .int32(groups.leading())
-                    .int32(groups.stalled())
-                    .int32(groups.leaderless())
-                    .int32(groups.stopped())
-                    .int32(groups.behind());
-        }
+        // A single member writes its unknown counts too, so that later versions can append to the reply.
+        out.int32(groups.groups())
+                .int32(groups.leading())
+                .int32(groups.stalled())
+                .int32(groups.leaderless())
+                .int32(groups.stopped())
+                .int32(groups.behind());
         return out.toByteArray();
     }
 

@@ -65,7 +65,9 @@ class ReportedVitalsTest {
         reply += "00000001" + "0000000178" + "%016x%016x".formatted(5, 8);
         report = report(1, reply);
         assertThat(report.usage()).containsExactly(new Usage("x", 5, 8));
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report)))
+                .isEqualTo(reply + "ffffffff" + "00000000".repeat(5));
+        assertThat(report(1, reply + "ffffffff" + "00000000".repeat(5) + "ff")).isEqualTo(report);
     }
 
     @Test

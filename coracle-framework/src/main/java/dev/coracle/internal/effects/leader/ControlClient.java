@@ -10,7 +10,10 @@ import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -42,12 +45,31 @@ public record ControlClient(Sender sender, @Nullable Control control) implements
                                 requests.newRequest(promise, PendingRequests.REQUEST_OVERHEAD_BYTES);
                         if (pending.tryAdmit()) {
                             Reply<A> reply = Replies.onDone(pending, answer -> pending.done(result.apply(answer)));
-                            new Attempt<>(requests.route(), task, requests.deadline(requests.timeout()), reply).begin();
+                            new Attempt<>(
+                                            requests.route(),
+                                            task,
+                                            requests.deadline(requests.timeout()),
+                                            explaining(task, reply))
+                                    .begin();
                         }
                         return promise;
                     }
                 },
                 control);
+    }
+
+    /** Says so if a task has failed because the leader does not know it. */
+    public static <A> Reply<A> explaining(LeaderTask<A> task, Reply<A> reply) {
+        return Replies.of(
+                reply::done,
+                failure -> reply.failed(
+                        Calls.isUnknownKind(task.kind(), failure.text())
+                                ? new Failure(
+                                        failure.kind(),
+                                        failure.leader(),
+                                        "the leader " + Phrase.OLDER_HOST.words()
+                                                + ", which lacks this request about effects: upgrade it")
+                                : failure));
     }
 
     @Override

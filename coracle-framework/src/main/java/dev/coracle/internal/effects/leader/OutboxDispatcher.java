@@ -2,6 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.effects.state.Address;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.Item;
@@ -117,7 +118,9 @@ public final class OutboxDispatcher {
             // the oldest pending event is the one that fails by the time an operator looks.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
-        String problem = Message.shortened(failure.text()).replaceAll("\\p{Cc}", " ");
+        String problem = Message.shortened(
+                        address.kind() == Address.Kind.TOPIC ? failure.text() : ReplicaRow.namingHosts(failure.text()))
+                .replaceAll("\\p{Cc}", " ");
         problems.put(address, problem);
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
         if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -204,6 +206,15 @@ public final class EffectState {
     /** The recipients that have been resolved. */
     public synchronized List<String> recipients() {
         return List.copyOf(outboxes.recipients().keySet());
+    }
+
+    /** The recipients, resolved or not. From level 7 on they include the senders, which are bound before their first message. */
+    public synchronized Set<String> partners() {
+        Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
+        outboxes.all().keySet().stream()
+                .filter(address -> address.kind() == Address.Kind.UNRESOLVED)
+                .forEach(address -> names.add(address.name()));
+        return names;
     }
 
     /** Null if the recipient is not resolved. */

@@ -6,6 +6,7 @@ import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.effects.leader.InquiryTask;
 import dev.coracle.internal.effects.state.Positions;
@@ -119,6 +120,6 @@ final class GapSearch {
                         group,
                         Calls.isUnknownKind(task.kind(), failure.text())
                                 ? "its leader is older than level 8"
-                                : failure.text()));
+                                : ReplicaRow.namingHosts(failure.text())));
     }
 }

@@ -85,10 +85,39 @@ public final class GroupCreator {
         try {
             long leftNanos = deadlineNanos - editor.timing().nanoTime();
             Declaration group = new Declaration(name, 0, NewGroups.traitsOf(type, types), 0);
-            submit(new Request(group, deadlineNanos - leftNanos / 2, deadlineNanos - leftNanos / 20, counted), 0);
+            Request request =
+                    new Request(group, deadlineNanos - leftNanos / 2, deadlineNanos - leftNanos / 20, counted);
+            if (editor.state().has(name)) {
+                editor.catchUp(
+                        editor.timing().nanoTime() + Math.min(editor.timing().electionNanos(), leftNanos / 4),
+                        Replies.of(current -> submit(request, 0), noMajority -> askExisting(request, 0)));
+            } else {
+                submit(request, 0);
+            }
         } catch (IllegalArgumentException e) {
             counted.failed(Replies.refused(String.valueOf(e.getMessage())));
         }
+    }
+
+    /** The catalogue may be behind, but a group whose leader answers exists. In any other case the request needs the hosts' majority. */
+    private void askExisting(Request request, int shard) {
+        List<GroupRow> rows = editor.state().all(request.group.name());
+        boolean fits = shard < rows.size() && rows.get(shard).traits().conflict(request.group.traits()) == null;
+        Route route = fits ? replicas.routeTo(rows.get(shard)) : null;
+        if (route == null) {
+            submit(request, 0);
+            return;
+        }
+        Reply<Done> reply = Replies.of(
+                done -> {
+                    if (shard + 1 < rows.size()) {
+                        editor.schedule(() -> askExisting(request, shard + 1), 0);
+                    } else {
+                        request.reply.done(done);
+                    }
+                },
+                failure -> submit(request, 0));
+        new Attempt<>(route, new AwaitLeaderTask(), request.patienceNanos, reply).begin();
     }
 
     private void submit(Request request, long delayNanos) {

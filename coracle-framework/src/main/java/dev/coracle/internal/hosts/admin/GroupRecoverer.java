@@ -163,9 +163,11 @@ public final class GroupRecoverer {
                                     told -> told.last().term())
                             .thenComparingLong(told -> told.last().index())))
                     .map(Map.Entry::getKey)
-                    .orElseThrow(() -> new IllegalArgumentException(
-                            "no sound replica of \"" + group + "\" answers; they were on the hosts " + row.hosts()
-                                    + ". Start those, or restore the group from a backup"));
+                    .orElseThrow(
+                            () -> new IllegalArgumentException(
+                                    "no sound replica of \"" + group + "\" answers; they were on the hosts "
+                                            + row.hosts()
+                                            + ". Start those, or restore the group from a backup. Without either, `cluster recover-group --empty` makes it anew"));
         }
 
         /** A silent replica counts as a voter whatever the survivor knows, which may be out of date. */

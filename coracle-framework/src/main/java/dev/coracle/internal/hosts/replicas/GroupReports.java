@@ -69,7 +69,7 @@ public final class GroupReports {
                         deadlineNanos,
                         Replies.of(
                                 status -> sample.complete(answered(slot, engine, status)),
-                                failure -> sample.complete(unanswered(slot, failure.text()))));
+                                failure -> sample.complete(unanswered(slot, ReplicaRow.namingHosts(failure.text())))));
         return sample;
     }
 
@@ -79,7 +79,7 @@ public final class GroupReports {
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
         warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
-        String unreadyReason = replica.activity().unreadyReason();
+        String unreadyReason = ReplicaRow.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         GroupStatus status = new GroupStatus(
                 slot.name(),

@@ -22,6 +22,11 @@ record OwnOrigin(Route route, ReplicaSlot slot, NodeSlot host) implements Reques
     }
 
     @Override
+    public boolean isHosted() {
+        return true;
+    }
+
+    @Override
     public @Nullable Throwable failure() {
         return host.failure();
     }

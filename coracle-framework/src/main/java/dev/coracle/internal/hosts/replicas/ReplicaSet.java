@@ -118,7 +118,7 @@ public final class ReplicaSet {
             for (ReplicaSlot slot : own.values()) {
                 if (state.deletions().declared().contains(GroupNames.setOf(slot.name()))) {
                     slot.refuseIfMissing(
-                            "the group was deleted, and no declaration brings it back. Take it out of the builder, or create or restore it");
+                            "the group was deleted, and no declaration brings it back. Take it out of the builder, or create or restore it. After `cluster restore --without-groups`, go on with `cluster restore-groups`");
                 }
                 Optional.ofNullable(slot.running())
                         .ifPresent(engine -> engine.effects().onDeletion());

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.StopReason;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import org.jspecify.annotations.Nullable;
 
 /** Explains one moment's state of a {@link ReplicaSlot} to callers and operators. */
@@ -46,11 +47,11 @@ public final class SlotStatus {
         if (reason == null) {
             return state.problem();
         }
+        String text = ReplicaRow.namingHosts(reason.text());
         // The text may advise to replace the member, which here would be a whole host.
         return mayBeDamaged()
-                ? reason.text() + ". On a host, `cluster repair " + name + " --on " + host
-                        + "` replaces this replica alone"
-                : reason.text();
+                ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces this replica alone"
+                : text;
     }
 
     /** Why there is no running replica, as a sentence that names the group. */

@@ -6,6 +6,7 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.members.ChangeReports;
 import dev.coracle.internal.hosts.members.HostedMembership;
 import dev.coracle.internal.hosts.members.HostedRules;
@@ -15,6 +16,7 @@ import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +40,7 @@ public final class Placement {
     private final Succession succession;
     private final Declarers declarers;
     private final LeaderBalancer balancer;
+    private final boolean isRestored;
 
     /** The protocols of the replicas that run. */
     private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
@@ -66,6 +69,7 @@ public final class Placement {
                 id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
         hosts = root.replica()::membership;
         GroupContext context = root.context();
+        isRestored = ClusterIds.isRestored(context.identity().clusterId());
         HostSurvey survey = new HostSurvey(
                 id, profile, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
         editor = new CatalogueEditor(
@@ -163,7 +167,9 @@ public final class Placement {
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(declarers.warnings());
         if (root.leader() == root.id()) {
-            warnings.addAll(mover.warnings());
+            if (!hasAlwaysBeenAlone()) {
+                warnings.addAll(mover.warnings());
+            }
             for (long learner : hosts.get().configuration().learners()) {
                 // The mover knows whether an assigned group is merely being moved.
                 List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
@@ -176,6 +182,12 @@ public final class Placement {
             }
         }
         return warnings;
+    }
+
+    /** Such a host, as on a developer's machine, lacks copies by choice, like a single member. */
+    private boolean hasAlwaysBeenAlone() {
+        MemberTable table = hosts.get().table();
+        return table.members().size() == 1 && table.removed().isEmpty() && !isRestored;
     }
 
     /** The rules of a hosted group's leader. */

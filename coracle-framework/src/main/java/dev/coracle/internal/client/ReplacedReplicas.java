@@ -1,0 +1,90 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.internal.backup.FetchedData;
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.transport.grpc.CallException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+
+/** The replicas that a {@link LiveRestore} replaces. They answer queries until their hosts have heard of it. Blocks the calling thread. */
+final class ReplacedReplicas {
+    private final OperatorCalls calls;
+    private final MembersReply hosts;
+
+    /** The foundings that end a replica, by the id of its host. */
+    private final Map<Long, List<Founding>> byHost = new TreeMap<>();
+
+    ReplacedReplicas(OperatorCalls calls, MembersReply hosts) {
+        this.calls = calls;
+        this.hosts = hosts;
+    }
+
+    /** Leaves out the groups that do not exist. */
+    List<GroupLocations.Location> locate(List<String> names) throws IOException {
+        List<GroupLocations.Location> found = new ArrayList<>();
+        for (int first = 0; first < names.size(); first += GroupLocations.MAX_NAMES) {
+            byte[] request = GroupLocations.request(
+                    names.subList(first, Math.min(names.size(), first + GroupLocations.MAX_NAMES)));
+            found.addAll(FetchedData.await(calls.run(
+                            calls.timeout(),
+                            () -> calls.callHost(hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
+                                    .thenApply(Calls.decoding(hosts.address(), GroupLocations::decode))))
+                    .found());
+        }
+        return found;
+    }
+
+    /** Notes where they are, just before the restore takes effect. */
+    void find(List<Founding> foundings, LongPredicate answers) throws IOException {
+        Map<String, Founding> replacing = new TreeMap<>();
+        foundings.stream()
+                .filter(founding -> founding.replaced() != 0)
+                .forEach(founding -> replacing.put(founding.group(), founding));
+        for (GroupLocations.Location old : locate(List.copyOf(replacing.keySet()))) {
+            Founding founding = Objects.requireNonNull(replacing.get(old.row().name()));
+            old.row().hosts().stream()
+                    .filter(host -> host != founding.host() && answers.test(host))
+                    .forEach(host -> byHost.computeIfAbsent(host, absent -> new ArrayList<>())
+                            .add(founding));
+        }
+    }
+
+    /** Gives up a host that is silent. The restore was refused unless those are a minority of each group. */
+    void awaitStops() {
+        for (Member host : hosts.list().members()) {
+            for (Founding founding : byHost.getOrDefault(host.id(), List.of())) {
+                if (!maybeAwait(host, founding)) {
+                    break;
+                }
+            }
+        }
+    }
+
+    /** A host whose old replica is still shutting down refuses, with the reason for that stop. */
+    private boolean maybeAwait(Member host, Founding founding) {
+        byte[] request = RestoreStep.AWAIT
+                .to(host.id())
+                .text(founding.group())
+                .int64(founding.clusterId())
+                .toByteArray();
+        try {
+            return FetchedData.await(calls.run(
+                    calls.timeout(),
+                    () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
+                            .handle((reply, error) -> error == null || Calls.is(CallException.Kind.REFUSED, error))));
+        } catch (IOException silent) {
+            return false;
+        }
+    }
+}
