@@ -69,7 +69,8 @@ public final class BenchCommand implements Callable<Integer> {
     @Option(
             names = "--in-flight",
             paramLabel = "NUMBER",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             defaultValue = "1,64,256,1024",
             description = "How many proposals are under way, 1 to " + MOST_IN_FLIGHT
                     + "; each of several is measured for itself; default ${DEFAULT-VALUE}.")

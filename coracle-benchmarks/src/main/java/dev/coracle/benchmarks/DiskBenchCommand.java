@@ -42,7 +42,8 @@ final class DiskBenchCommand implements Callable<Integer> {
     @Option(
             names = "--megabytes",
             paramLabel = "MB",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             defaultValue = "400,4000",
             description = "The sizes of the state, each measured for itself; default ${DEFAULT-VALUE}.")
     private List<Integer> sizes = List.of();

@@ -100,7 +100,8 @@ final class SimulateCommand implements Callable<Integer> {
     @Option(
             names = "--faults",
             paramLabel = "FAULT",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description = "These alone, of which each seed has some: ${COMPLETION-CANDIDATES}.")
     private List<Fault> faults;
 

@@ -5,6 +5,7 @@ import dev.coracle.HostClient;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
@@ -48,7 +49,7 @@ import picocli.CommandLine.Spec;
             LifeOperations.Create.class,
             LifeOperations.Delete.class,
             LifeOperations.Repair.class,
-            LifeOperations.Recover.class,
+            RecoverGroupCommand.class,
             LifeOperations.Restore.class,
             CanStopCommand.class,
             ClusterOperations.Add.class,
@@ -110,7 +111,8 @@ public final class ClusterCommand implements Runnable {
         @Option(
                 names = "--at",
                 paramLabel = "HOST:PORT",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 description = "Members of the running cluster, by their Raft addresses: the first that delivers one.")
         private List<String> addresses = List.of();
 
@@ -185,20 +187,29 @@ public final class ClusterCommand implements Runnable {
                     .requestTimeout(options.timeout)
                     .open()) {
                 if (!options.without.isEmpty()) {
-                    // Refuses a name that stands for no group.
-                    options.keep(GroupChoice.existing(hosts));
+                    List<String> doubts = new ArrayList<>();
+                    List<String> existing = GroupChoice.existing(hosts, doubts::add);
+                    if (doubts.isEmpty()) {
+                        // Refuses a name that stands for no group.
+                        options.keep(existing);
+                    }
                 }
-                hosts.backupMatching(options::wants, out);
+                hosts.backupMatching(options::wants, out)
+                        .forEach(warning -> Work.note(options.command, "warning: " + GroupTable.visible(warning)));
             }
         }
     }
 
     /** How a backup is made. */
     static final class BackupOptions {
+        @Spec(Spec.Target.MIXEE)
+        private CommandSpec command;
+
         @Option(
                 names = "--without",
                 paramLabel = "NAME",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 description =
                         "On hosts: leaves out a group, a shard or a set of shards. A restore needs all shards of a set, or none.")
         private List<String> without = List.of();
@@ -250,20 +261,34 @@ public final class ClusterCommand implements Runnable {
                             required = true,
                             description = "The member's data directory, missing or empty.")
                     Path directory,
+            @Option(
+                            names = "--without-groups",
+                            description =
+                                    "For hosts: leaves the groups to restore-groups, and refuses their requests until then.")
+                    boolean withoutGroups,
             @Mixin Continuation options) {
         return Work.run(spec, () -> {
+            if (withoutGroups && (options.publishes() || options.revisions() == StoreRevisions.SMALL)) {
+                throw new IllegalArgumentException(
+                        "--without-groups: give --publish and --small-revisions to restore-groups instead");
+            }
+            LastEvents events = new LastEvents(spec.commandLine().getOut(), options.publishes());
             RestoreUndo undo = new RestoreUndo(directory);
             BackupInput in = new BackupInput(file);
             try (in) {
-                if (in.isOfHosts()) {
-                    StoppedHost.Source backup = StoppedHost.Source.host(in)
-                            .onLastEvent(spec.commandLine().getOut()::println);
+                if (withoutGroups) {
+                    if (!in.isOfHosts()) {
+                        throw new CommandFailedException("--without-groups: " + in.name() + " is no backup of hosts");
+                    }
+                    StoppedHost.restoreWithoutGroups(directory, in);
+                } else if (in.isOfHosts()) {
+                    StoppedHost.Source backup = StoppedHost.Source.host(in).onLastEvent(events);
                     StoppedHost.restore(
                             directory, options.revisions(), options.publishes() ? backup.publishing() : backup);
                 } else {
                     StoppedMember.restore(in, directory, options.revisions());
                     try (StoppedMember restored = StoppedMember.open(directory)) {
-                        restored.lastEvent().ifPresent(spec.commandLine().getOut()::println);
+                        restored.lastEvent().ifPresent(events);
                         if (options.publishes()) {
                             restored.releasePublishers();
                         }
@@ -275,7 +300,10 @@ public final class ClusterCommand implements Runnable {
                 }
                 throw in.failure(e);
             }
-            spec.commandLine().getOut().println("done: start the member in " + directory + ", then let others join it");
+            spec.commandLine()
+                    .getOut()
+                    .println("done: start the member in " + directory + ", then let others join it"
+                            + (withoutGroups ? ", and run `cluster restore-groups`" : ""));
             return ExitCode.OK;
         });
     }
@@ -318,7 +346,7 @@ public final class ClusterCommand implements Runnable {
                     "its last entry: term %s, index %d%n",
                     Long.toUnsignedString(survivor.last().term()),
                     survivor.last().index());
-            survivor.lastEvent().ifPresent(out::println);
+            survivor.lastEvent().ifPresent(new LastEvents(out, options.publishes()));
             out.println("""
 
                     Take the survivor whose last entry has the highest term and, with equal terms, the highest index.

@@ -292,18 +292,40 @@ final class ClusterOperations {
                 description = "On hosts: its files are gone, so do not wait for groups that still count on it.")
         private boolean lost;
 
+        @Option(
+                names = "--dry-run",
+                description =
+                        "With --lost: only names the groups that would stop, and ends with status 1 if there are any.")
+        private boolean dryRun;
+
+        @Option(
+                names = "--yes",
+                description = "With --lost: does not wait at a terminal after it has named those groups.")
+        private boolean yes;
+
         Remove() {
             super(client -> client::remove);
         }
 
         @Override
         int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (dryRun && !lost) {
+                throw new IllegalArgumentException("--dry-run: needs --lost, since no other removal can stop a group");
+            }
             if (!lost) {
                 return super.run(client, out);
             }
             RunningCluster.requireHosts(client, "--lost");
             RunningCluster.member(client, id);
             try (HostClient hosts = cluster.openHosts()) {
+                List<String> harm = HostLoss.lines(id, GroupSurvey.ask(hosts, null));
+                harm.forEach(line -> out.println(GroupTable.visible(line)));
+                if (dryRun) {
+                    out.println(
+                            (harm.isEmpty() ? "each of its groups keeps a majority; " : "") + "nothing was changed");
+                    return harm.isEmpty() ? 0 : 1;
+                }
+                Confirmation.allowCancel(out, yes || harm.isEmpty());
                 RunningCluster.await(hosts.removeLost(id));
                 // Older hosts know no obstacles.
                 hosts.placement()

@@ -11,12 +11,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The members of a cluster as a table for people. */
 final class ClusterTable {
     private static final int MAX_LIMITS = 20;
+    private static final Pattern LIMIT_OF_EFFECTS = Pattern.compile("(.*: )?(pending events and messages|timers|keys)");
 
     private static final List<String> HEAD =
             List.of("NODE", "ADDRESS", "ROLE", "TERM", "LAST", "APPLIED", "BEHIND", "SNAPSHOT", "FREE", "VERSION");
@@ -92,8 +94,15 @@ final class ClusterTable {
                                 usage -> -(double) usage.usedBytes() / Math.max(1, usage.limitBytes())))
                         .limit(MAX_LIMITS)
                 : byName.values().stream();
-        return shown.map(usage -> usage.name() + ": " + bytes(usage.usedBytes()) + " of " + bytes(usage.limitBytes()))
+        return shown.filter(ClusterTable::isWorthALine)
+                .map(usage -> usage.name() + ": " + bytes(usage.usedBytes()) + " of " + bytes(usage.limitBytes()))
                 .toList();
+    }
+
+    /** Each group with effects has three limits, which matter only from a hundredth on. */
+    private static boolean isWorthALine(Usage usage) {
+        return usage.usedBytes() > usage.limitBytes() / 100
+                || !LIMIT_OF_EFFECTS.matcher(usage.name()).matches();
     }
 
     private static String line(List<String> row, int[] widths) {

@@ -8,8 +8,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.GapReport;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,9 +19,14 @@ import picocli.CommandLine.Option;
         name = "effects",
         description = "Shows the pending events, messages and timers, and why they wait.",
         exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {"0:it is done", "1:a group does not answer, or refuses", "2:wrong arguments"})
+        exitCodeList = {
+            "0:it is done",
+            "1:a group does not answer, or refuses; or, if nothing is to be changed, a publisher or a recipient fails",
+            "2:wrong arguments"
+        })
 final class EffectsCommand extends ClusterOperations.Operation {
     private static final int MAX_SEARCHES = 5;
+    private static final int MESSAGE_PATIENCE_SECONDS = 10;
 
     @Option(
             names = "--release",
@@ -74,8 +78,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
         }
         EffectId last = upTo == null ? EffectId.NONE : EffectId.parse(upTo);
         if (!groups.appliesTo(client)) {
-            perform(client.effects(), last).forEach(line -> out.println(GroupTable.visible(line)));
-            return 0;
+            return perform(client.effects(), last, line -> out.println(GroupTable.visible(line))) ? 0 : 1;
         }
         if ((topic != null || recipient != null) && !groups.isOneGroup(cluster)) {
             throw new IllegalArgumentException(
@@ -85,10 +88,11 @@ final class EffectsCommand extends ClusterOperations.Operation {
             // The search lets each sender know its gaps. Without it, the groups still tell all else.
             hosts.gaps().handle((report, failure) -> report).join();
         }
-        return groups.forEach(cluster, out, (hosts, group) -> {
-            perform(hosts.effects(group), last).forEach(line -> out.println(GroupTable.visible(group + ": " + line)));
-            return true;
-        });
+        return groups.forEach(
+                cluster,
+                out,
+                (hosts, group) -> perform(
+                        hosts.effects(group), last, line -> out.println(GroupTable.visible(group + ": " + line))));
     }
 
     private int acceptAllGaps(ClusterClient client, PrintWriter out) throws IOException {
@@ -133,9 +137,8 @@ final class EffectsCommand extends ClusterOperations.Operation {
                         out.println(GroupTable.visible("warning: " + group + " may have gaps: " + problem)));
     }
 
-    /** Returns the lines of the status afterwards. */
-    private List<String> perform(EffectsControl effects, EffectId last) {
-        List<String> lines = new ArrayList<>();
+    /** Tells the status afterwards, and returns whether the command has succeeded. */
+    private boolean perform(EffectsControl effects, EffectId last, Consumer<String> lines) {
         if (topic != null) {
             if (RunningCluster.await(effects.status()).backlogs().stream()
                     .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
@@ -148,7 +151,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
                     .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
                     .join();
             RunningCluster.await(effects.dropEvents(topic, last));
-            lines.add("discarded events of " + topic + ": " + count);
+            lines.accept("discarded events of " + topic + ": " + count);
         }
         if (recipient != null) {
             RunningCluster.await(effects.acceptGap(recipient));
@@ -158,10 +161,11 @@ final class EffectsCommand extends ClusterOperations.Operation {
         }
         EffectsStatus status = RunningCluster.await(effects.status());
         if (status.usage().isEmpty()) {
-            return List.of("no effects");
+            lines.accept("no effects");
+            return true;
         }
 
-        lines.add("timers " + status.timers()
+        lines.accept("timers " + status.timers()
                 + (status.overdue().toSeconds() > 0
                         ? " (one due for " + status.overdue().toSeconds() + " s)"
                         : "")
@@ -174,15 +178,27 @@ final class EffectsCommand extends ClusterOperations.Operation {
                         ? "; changed rules are not detected before `cluster require --level 8`"
                         : ""));
         for (EffectsStatus.Backlog backlog : status.backlogs()) {
-            lines.add((backlog.kind() == EffectsStatus.Kind.EVENTS ? "events of " : "messages to ") + backlog.name()
+            lines.accept((backlog.kind() == EffectsStatus.Kind.EVENTS ? "events of " : "messages to ") + backlog.name()
                     + ": " + backlog.count()
                     + " for " + backlog.age().toSeconds() + " s, from " + backlog.oldest() + " to " + backlog.newest()
                     + (backlog.problem().isEmpty() ? "" : "; " + backlog.problem()));
         }
-        status.gaps().forEach(gap -> lines.add("gap to " + gap.recipient() + ": " + gap.text()));
+        status.gaps().forEach(gap -> lines.accept("gap to " + gap.recipient() + ": " + gap.text()));
         if (timers != null) {
-            RunningCluster.await(effects.timers(timers)).forEach(timer -> lines.add("timer " + timer));
+            RunningCluster.await(effects.timers(timers)).forEach(timer -> lines.accept("timer " + timer));
         }
-        return lines;
+        return topic != null
+                || recipient != null
+                || release
+                || status.backlogs().stream().noneMatch(backlog -> fails(backlog, status));
+    }
+
+    /** The wait for a release is no failure, and messages wait briefly during each election. */
+    private static boolean fails(EffectsStatus.Backlog backlog, EffectsStatus status) {
+        return !backlog.problem().isEmpty()
+                && !status.copyHeld()
+                && (backlog.kind() == EffectsStatus.Kind.EVENTS
+                        ? !status.publishersHeld()
+                        : backlog.age().toSeconds() >= MESSAGE_PATIENCE_SECONDS);
     }
 }

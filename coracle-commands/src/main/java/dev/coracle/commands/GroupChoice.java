@@ -11,6 +11,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
@@ -25,14 +27,15 @@ final class GroupChoice {
     @Option(
             names = "--group",
             paramLabel = "NAME",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description = "On hosts: only this group, shard or set of shards.")
     private List<String> names = List.of();
 
     /** Whether exactly one group is chosen. */
     boolean isOneGroup(RunningCluster cluster) throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
-            return isGiven() && matching(existing(hosts), names).size() == 1;
+            return isGiven() && matching(existing(hosts, doubt -> {}), names).size() == 1;
         }
     }
 
@@ -57,7 +60,8 @@ final class GroupChoice {
     /** The same for the groups that run on a host, unless that is 0. One that is named itself is never left out. */
     int forEach(RunningCluster cluster, long host, PrintWriter out, Action action) throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
-            List<PlacementStatus.Group> groups = groups(hosts);
+            List<PlacementStatus.Group> groups =
+                    groups(hosts, doubt -> out.println(GroupTable.visible("warning: " + doubt)));
             List<String> all = groups.stream().map(PlacementStatus.Group::name).toList();
             List<String> chosen = new ArrayList<>(isGiven() ? matching(all, names) : all);
             groups.stream()
@@ -79,17 +83,28 @@ final class GroupChoice {
         }
     }
 
-    /** The names of the groups that have been created. */
-    static List<String> existing(HostClient hosts) {
-        return groups(hosts).stream().map(PlacementStatus.Group::name).toList();
+    /** The names of the groups that have been created. {@code doubts} is told if some may be missing. */
+    static List<String> existing(HostClient hosts, Consumer<String> doubts) {
+        return groups(hosts, doubts).stream().map(PlacementStatus.Group::name).toList();
     }
 
-    private static List<PlacementStatus.Group> groups(HostClient hosts) {
+    private static List<PlacementStatus.Group> groups(HostClient hosts, Consumer<String> doubts) {
+        CompletableFuture<PlacementStatus> placement = hosts.placement();
         try {
-            return RunningCluster.await(hosts.placement()).groups();
+            return RunningCluster.await(placement).groups();
         } catch (CommandFailedException e) {
             if (!Phrase.OLDER_HOST.isIn(e.getMessage())) {
-                throw e;
+                GroupSurvey survey = GroupSurvey.ask(hosts, null, placement);
+                doubts.accept(GroupSurvey.INCOMPLETE + e.getMessage());
+                return survey.groups().stream()
+                        .filter(group -> group.clusterId() != 0)
+                        .map(group -> {
+                            List<Long> there = survey.replicas(group.name()).stream()
+                                    .map(replica -> replica.host().id())
+                                    .toList();
+                            return new PlacementStatus.Group(group.name(), there.size(), there, group.leader());
+                        })
+                        .toList();
             }
             return RunningCluster.await(hosts.status()).groups().stream()
                     .filter(group -> group.clusterId() != 0)

@@ -4,6 +4,8 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** What all hosts say about their groups. No single host knows enough: each sees only its own replicas. */
 final class GroupSurvey {
+    static final String INCOMPLETE =
+            "groups that run only on silent hosts are left out, since the placement is unknown: ";
+
     /** One host's view of a group. */
     record Replica(Member host, GroupStatus status) {
         boolean leads() {
@@ -45,6 +50,9 @@ final class GroupSurvey {
     private final List<String> silences = new ArrayList<>();
     private final Map<String, List<Replica>> replicas = new TreeMap<>();
 
+    /** The groups in the placement; empty if that was not told. */
+    private List<PlacementStatus.Group> placed = List.of();
+
     GroupSurvey(List<Member> hosts) {
         this.hosts = hosts;
     }
@@ -55,6 +63,11 @@ final class GroupSurvey {
      * @param name the only group or set of shards of interest; null for all
      */
     static GroupSurvey ask(HostClient client, @Nullable String name) {
+        return ask(client, name, client.placement());
+    }
+
+    /** The same with a placement that was asked for already. Without it, the survey has the groups of the hosts that answer. */
+    static GroupSurvey ask(HostClient client, @Nullable String name, CompletableFuture<PlacementStatus> placement) {
         GroupSurvey survey = new GroupSurvey(RunningCluster.await(client.members()));
         Map<Member, CompletableFuture<HostStatus>> calls = new LinkedHashMap<>();
         survey.hosts.forEach(host -> calls.put(host, client.status(host)));
@@ -69,7 +82,14 @@ final class GroupSurvey {
             throw new CommandFailedException(GroupTable.visible(String.join("; ", survey.silences)));
         }
         Set<String> all = new TreeSet<>(survey.replicas.keySet());
-        all.addAll(GroupChoice.existing(client));
+        try {
+            survey.placed = RunningCluster.await(placement).groups();
+        } catch (CommandFailedException e) {
+            if (!Phrase.OLDER_HOST.isIn(e.getMessage())) {
+                survey.silences.add(INCOMPLETE + e.getMessage());
+            }
+        }
+        survey.placed.forEach(group -> all.add(group.name()));
         List<String> chosen = name == null ? List.copyOf(all) : GroupChoice.matching(all, List.of(name));
         survey.replicas.keySet().retainAll(chosen);
         List<String> unheard = chosen.stream()
@@ -101,6 +121,16 @@ final class GroupSurvey {
 
     List<Replica> replicas(String name) {
         return replicas.getOrDefault(name, List.of());
+    }
+
+    /** The hosts that vote in each group. Where no replica tells, they are all that have one. */
+    Map<String, List<Long>> voters() {
+        Map<String, List<Long>> voters = new TreeMap<>();
+        placed.forEach(group -> voters.put(group.name(), group.hosts()));
+        groups().stream()
+                .filter(group -> !group.voters().isEmpty())
+                .forEach(group -> voters.put(group.name(), group.voters()));
+        return voters;
     }
 
     /** Each group as its leader sees it, but with the problems, warnings and delays of the other replicas too. */

@@ -1,7 +1,6 @@
 package dev.coracle.commands;
 
 import dev.coracle.DeletionReport;
-import dev.coracle.GroupRecovery;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
 import dev.coracle.StoreRevisions;
@@ -18,13 +17,13 @@ import picocli.CommandLine.Parameters;
 
 /** The commands below {@code cluster} that create, delete, repair, recover and restore the groups of running hosts. */
 final class LifeOperations {
-    private static final String YES = "Does not ask; needed where nobody can answer.";
+    static final String YES = "Does not ask; needed where nobody can answer.";
 
     private static final int MAX_NAMES = 10;
 
     private LifeOperations() {}
 
-    private static void warnOfPause(HostClient hosts, PrintWriter out) {
+    static void warnOfPause(HostClient hosts, PrintWriter out) {
         if (RunningCluster.await(hosts.placement()).paused()) {
             out.println(
                     "warning: moves are paused, so a group with a number of replicas keeps only one until `cluster resume-moves`");
@@ -100,34 +99,6 @@ final class LifeOperations {
     }
 
     @Command(
-            name = "recover-group",
-            description =
-                    "Makes a group that has lost its majority anew from its best surviving replica. It first says what may be lost.")
-    static final class Recover extends GroupOperations.Operation {
-        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
-        private String group = "";
-
-        @Option(names = "--yes", description = YES)
-        private boolean yes;
-
-        @Override
-        int run(HostClient hosts, PrintWriter out) {
-            GroupRecovery plan = RunningCluster.await(hosts.planRecovery(group));
-            out.println(plan.text());
-            out.flush();
-            Confirmation.require("The other replicas are dropped for good.", "the group's name", group, yes);
-            GroupRecovery done = RunningCluster.await(hosts.recover(group, out::println));
-            if (!done.equals(plan)) {
-                out.println("the replicas have changed meanwhile: " + done.text());
-            }
-            out.println("done; `cluster groups " + group + "` shows when it has all its replicas again");
-            warnOfPause(hosts, out);
-            EffectsCommand.warnOfGaps(hosts, out);
-            return 0;
-        }
-    }
-
-    @Command(
             name = "restore-groups",
             description = "Restores groups from a backup into running hosts: all of them, or none.")
     static final class Restore extends GroupOperations.Operation {
@@ -137,7 +108,8 @@ final class LifeOperations {
         @Option(
                 names = "--group",
                 paramLabel = "NAME",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 description = "Only this group, shard or set of shards.")
         private List<String> groups = List.of();
 
@@ -153,6 +125,9 @@ final class LifeOperations {
         @Option(names = "--replace", description = "Replaces groups that exist, and loses their present state.")
         private boolean replace;
 
+        @Option(names = "--yes", description = "With --replace: does not wait at a terminal after its warning.")
+        private boolean yes;
+
         @Mixin
         private Continuation options = new Continuation();
 
@@ -162,7 +137,13 @@ final class LifeOperations {
             try (in) {
                 GroupRestore restore = in.isOfHosts() ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
-                restore = restore.revisions(options.revisions()).onLastEvent(out::println);
+                restore = restore.revisions(options.revisions()).onLastEvent(new LastEvents(out, options.publishes()));
+                if (replace) {
+                    List<String> chosen = name == null ? groups : List.of(name);
+                    out.println(GroupTable.visible("replacing the present state of "
+                            + (chosen.isEmpty() ? "every group that the backup has" : String.join(", ", chosen))));
+                    Confirmation.allowCancel(out, yes);
+                }
                 List<String> restored = hosts.restore(options.publishes() ? restore.publishing() : restore);
                 out.println("restored: "
                         + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))

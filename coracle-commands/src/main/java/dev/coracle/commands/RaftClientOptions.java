@@ -14,7 +14,8 @@ public final class RaftClientOptions {
     @Option(
             names = "--at",
             paramLabel = "HOST:PORT",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             required = true,
             description = "Members of the cluster, by their Raft addresses. One that answers names the others.")
     private List<String> addresses = List.of();

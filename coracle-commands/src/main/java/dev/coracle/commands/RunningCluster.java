@@ -23,7 +23,8 @@ final class RunningCluster {
     @Option(
             names = "--at",
             paramLabel = "HOST:PORT",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             required = true,
             description = "Members of the cluster, by their Raft addresses. One that answers names the others.")
     private List<String> addresses = List.of();

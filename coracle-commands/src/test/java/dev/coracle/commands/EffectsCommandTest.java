@@ -76,13 +76,17 @@ class EffectsCommandTest {
             host.client("shop", TYPE).propose("open").join();
             run(0, "backup", root + "/backup");
             host.client("buyer", TYPE).propose("pay").join();
-            while (run(0, "effects").contains("messages to shop")) {
+            // No publisher takes the news.
+            while (!host.replica("buyer").orElseThrow().effects().status().join().backlogs().stream()
+                    .allMatch(backlog ->
+                            backlog.name().equals("news") && !backlog.problem().isEmpty())) {
                 Thread.yield();
             }
+            assertThat(run(1, "effects", "--group=buyer, shop")).contains("buyer: events of news: 1", "shop: timers 0");
 
             assertThat(run(0, "restore-groups", root + "/backup", "--group=shop", "--replace"))
                     .contains("gap from buyer to shop", "receivers may have later ones");
-            assertThat(run(0, "effects", "--timers"))
+            assertThat(run(1, "effects", "--timers"))
                     .contains("buyer: gap to shop", "timer 2999-01-01T00:00:00Z rent")
                     .doesNotContain("rent\n");
             assertThat(run(0, "effects", "--accept-gaps")).contains("accepted gaps: 1");

@@ -275,7 +275,9 @@ class HostCommandsTest {
 
     private void assertTellsOfA(String... line) {
         assertThat(run(line)).as(output).isZero();
-        assertThat(output).containsOnlyOnce("source ").contains("(a): the state has its events up to ");
+        assertThat(output)
+                .containsOnlyOnce("source ")
+                .contains("(a): the state has its events up to ", "`cluster effects --release`");
     }
 
     @Test

@@ -50,7 +50,8 @@ final class RaceOptions {
     @Option(
             names = "--in-flight",
             paramLabel = "NUMBER",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             defaultValue = "1,64,256,1024",
             description = "How many requests are under way, 1 to " + Load.MOST_IN_FLIGHT
                     + "; each of several is measured for itself; default ${DEFAULT-VALUE}, and none with --rate.")
@@ -59,7 +60,8 @@ final class RaceOptions {
     @Option(
             names = "--rate",
             paramLabel = "NUMBER",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description = "So many requests a second arrive at random, 1 to " + MOST_RATE
                     + ", and a latency counts from when the request was due; each of several is measured for itself.")
     private List<Integer> rates = new ArrayList<>();
@@ -67,7 +69,8 @@ final class RaceOptions {
     @Option(
             names = "--callers",
             paramLabel = "PLACE",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description =
                     "Where the callers are: leader, follower, all (members, in turn) or client; each of several is measured for itself;"
                             + " default leader, and client too if aeron takes part; with --failover client.")
@@ -76,7 +79,8 @@ final class RaceOptions {
     @Option(
             names = "--requests",
             paramLabel = "KIND",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             defaultValue = "write",
             description = "What the callers ask for: write or, of coracle, a linearizable read; each of several is"
                     + " measured for itself; default ${DEFAULT-VALUE}.")
@@ -107,7 +111,8 @@ final class RaceOptions {
     @Option(
             names = "--warm-seconds",
             paramLabel = "SECONDS",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             defaultValue = "15",
             description = "How long each contestant gets requests before it is measured, at least, 0 to " + MOST_SECONDS
                     + "; its places of callers and kinds of requests share that time. With several, the same processes"
@@ -129,7 +134,8 @@ final class RaceOptions {
     @Option(
             names = "--only",
             paramLabel = "NAME",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description =
                     "Who takes part, in this order; default all: coracle, jraft, aeron, microraft, microraft-file,"
                             + " ratis, and the yardsticks pipeline and disk.")

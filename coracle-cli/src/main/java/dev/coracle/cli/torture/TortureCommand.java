@@ -81,7 +81,8 @@ public final class TortureCommand implements Callable<Integer> {
     @Option(
             names = "--faults",
             paramLabel = "FAULT",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description = "These alone: ${COMPLETION-CANDIDATES}. Default: all that there can be here.")
     private @Nullable List<Fault> faults;
 

@@ -25,7 +25,8 @@ final class RaftexampleOptions {
 
     @Option(
             names = {"--cluster", "-cluster"},
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             paramLabel = "URL",
             defaultValue = "http://127.0.0.1:9021",
             description = "the members' peer URLs; the first belongs to node 1, and so on. Default ${DEFAULT-VALUE}")

@@ -98,7 +98,8 @@ public abstract class MemberOptions {
     @Option(
             names = "--skip-entry",
             paramLabel = "CLUSTER:INDEX",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description =
                     "Skips a command that stops every member; the error names the value. The same for all members.")
     private List<String> skippedEntries = List.of();
@@ -128,7 +129,8 @@ public abstract class MemberOptions {
         @Option(
                 names = {"--peer-addr", "--join"},
                 paramLabel = "HOST:PORT",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 description = "Joins the cluster of these members; asks them for 30 seconds at most.")
         private @Nullable List<String> peers;
 
@@ -143,7 +145,8 @@ public abstract class MemberOptions {
         @Option(
                 names = {"--companions", "--bootstrap"},
                 paramLabel = "HOST:PORT",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 description =
                         "Where other members are, or will be: an empty folder joins their cluster if there is one,"
                                 + " and makes a new one otherwise. For the first member, so that it can always be started in the"
@@ -153,7 +156,8 @@ public abstract class MemberOptions {
         @Option(
                 names = "--founders",
                 paramLabel = "HOST:PORT",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 description =
                         "The first members, the same for all members, as for the pods of a StatefulSet. An empty folder"
                                 + " joins their cluster, or founds it with them when all are empty, and waits until it can.")

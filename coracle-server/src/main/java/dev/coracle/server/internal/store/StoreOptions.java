@@ -33,7 +33,8 @@ public final class StoreOptions extends MemberOptions {
     @Option(
             names = LISTEN,
             paramLabel = "URL",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description =
                     "Where etcd's API is served: http://HOST:PORT trusts everybody, https://HOST:PORT shows --cert and"
                             + " asks clients for theirs; default: nowhere.")
@@ -42,7 +43,8 @@ public final class StoreOptions extends MemberOptions {
     @Option(
             names = ADVERTISE,
             paramLabel = "URL",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             description = "Where clients reach this member, as etcd's member list shows it; default: where it listens.")
     private List<String> advertisedUrls = List.of();
 

@@ -1,0 +1,26 @@
+package dev.coracle.commands;
+
+import dev.coracle.effects.LastEvent;
+import java.io.PrintWriter;
+import java.util.function.Consumer;
+
+/** Prints the last events of a restore or a recovery, after a line that says what their successors wait for. */
+final class LastEvents implements Consumer<LastEvent> {
+    private final PrintWriter out;
+    private boolean owesAdvice;
+
+    LastEvents(PrintWriter out, boolean publishes) {
+        this.out = out;
+        owesAdvice = !publishes;
+    }
+
+    @Override
+    public synchronized void accept(LastEvent last) {
+        if (owesAdvice) {
+            owesAdvice = false;
+            out.println(
+                    "no events are published until you run `cluster effects --release`; first compare their receivers with this:");
+        }
+        out.println(last);
+    }
+}

@@ -1,0 +1,149 @@
+package dev.coracle.commands;
+
+import dev.coracle.GroupRecovery;
+import dev.coracle.GroupRestore;
+import dev.coracle.GroupStatus;
+import dev.coracle.HostClient;
+import dev.coracle.Member;
+import dev.coracle.PlacementStatus;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code cluster recover-group}. */
+@Command(
+        name = "recover-group",
+        description =
+                "Makes groups that have lost their majority anew from their best surviving replicas. It first says what may be lost.")
+final class RecoverGroupCommand extends GroupOperations.Operation {
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "A group, or a shard such as carts/7.")
+    private @Nullable String name;
+
+    @Option(names = "--all", description = "In place of a name: all groups that have lost their majority.")
+    private boolean all;
+
+    @Option(
+            names = "--empty",
+            description = "Gives the named group an empty state, if neither a replica nor a backup is left.")
+    private boolean empty;
+
+    @Option(names = "--yes", description = LifeOperations.YES)
+    private boolean yes;
+
+    @Override
+    int run(HostClient hosts, PrintWriter out) {
+        if (name == null ? !all || empty : all) {
+            throw new IllegalArgumentException("NAME: give either a group or --all; --empty needs a group");
+        }
+        boolean well = true;
+        if (name == null) {
+            well = recoverAll(hosts, out);
+        } else {
+            if (empty) {
+                makeEmpty(hosts, name);
+            } else {
+                recoverOne(hosts, name, out);
+            }
+            out.println("done; `cluster groups " + name + "` shows when it has all its replicas again");
+        }
+        LifeOperations.warnOfPause(hosts, out);
+        if (well) {
+            EffectsCommand.warnOfGaps(hosts, out);
+        } else {
+            out.println("when all groups run, `cluster effects` lists the gaps in their messages");
+        }
+        return well ? 0 : 1;
+    }
+
+    private void recoverOne(HostClient hosts, String group, PrintWriter out) {
+        GroupRecovery plan = plan(hosts, group, out);
+        Confirmation.require("The other replicas are dropped for good.", "the group's name", group, yes);
+        recover(hosts, plan, new LastEvents(out, false), out);
+    }
+
+    /** A group that is refused keeps no other from its recovery. Returns whether none was. */
+    private boolean recoverAll(HostClient hosts, PrintWriter out) {
+        List<String> leaderless = RunningCluster.await(hosts.placement()).groups().stream()
+                .filter(group -> group.leader() == 0)
+                .map(PlacementStatus.Group::name)
+                .toList();
+        List<GroupRecovery> plans = new ArrayList<>();
+        leaderless.forEach(group -> attempt(group, out, () -> plans.add(plan(hosts, group, out))));
+        Confirmation.require(
+                "The other replicas of these groups are dropped for good.",
+                "their number",
+                String.valueOf(plans.size()),
+                yes || plans.isEmpty());
+        LastEvents events = new LastEvents(out, false);
+        int recovered = 0;
+        for (GroupRecovery plan : plans) {
+            recovered += attempt(plan.group(), out, () -> recover(hosts, plan, events, out)) ? 1 : 0;
+        }
+        out.println(
+                leaderless.isEmpty()
+                        ? "all groups have leaders"
+                        : "recovered " + recovered + " of " + leaderless.size()
+                                + " groups without a leader; `cluster placement` shows when they have all their replicas");
+        return recovered == leaderless.size();
+    }
+
+    private static boolean attempt(String group, PrintWriter out, Runnable step) {
+        try {
+            step.run();
+            return true;
+        } catch (CommandFailedException e) {
+            out.println(GroupTable.visible(group + ": " + e.getMessage()));
+            return false;
+        }
+    }
+
+    private static GroupRecovery plan(HostClient hosts, String group, PrintWriter out) {
+        GroupRecovery plan = RunningCluster.await(hosts.planRecovery(group));
+        out.println(plan.text());
+        out.flush();
+        return plan;
+    }
+
+    private static void recover(HostClient hosts, GroupRecovery plan, LastEvents events, PrintWriter out) {
+        GroupRecovery done = RunningCluster.await(hosts.recover(plan.group(), events));
+        if (!done.equals(plan)) {
+            out.println("the replicas have changed meanwhile: " + done.text());
+        }
+    }
+
+    private void makeEmpty(HostClient hosts, String group) {
+        GroupSurvey survey = GroupSurvey.ask(hosts, group);
+        List<Long> voters = survey.voters().getOrDefault(group, List.of());
+        List<Long> left = Stream.concat(
+                        survey.replicas(group).stream()
+                                .filter(replica -> replica.status().commit() > 0
+                                        || (replica.status().state() == GroupStatus.State.STARTING
+                                                && voters.contains(
+                                                        replica.host().id())))
+                                .map(GroupSurvey.Replica::host),
+                        survey.hosts().stream()
+                                .filter(host -> survey.answer(host) == null && voters.contains(host.id())))
+                .map(Member::id)
+                .toList();
+        if (!left.isEmpty()) {
+            throw new CommandFailedException("--empty: the hosts " + left + " may still have the state of \"" + group
+                    + "\". Recover it without this option, or remove them as lost");
+        }
+        Confirmation.require(
+                "The group begins again with an empty state, and its stopped replicas are dropped for good.",
+                "the group's name",
+                group,
+                yes);
+        try {
+            hosts.restore(GroupRestore.empty(group).replacing());
+        } catch (IOException e) {
+            throw new CommandFailedException(GroupTable.visible(String.valueOf(e.getMessage())));
+        }
+    }
+}
