@@ -20,6 +20,8 @@ import java.util.Optional;
  * @param warnings the running replica's {@link RaftStatus#warnings}; empty if its host's version does not say
  * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its host's
  *     version does not say
+ * @param timers the running replica's pending timers; 0 if its host's version does not say
+ * @param keys the keys of commands that the running replica keeps; 0 if its host's version does not say
  */
 public record GroupStatus(
         String name,
@@ -34,7 +36,9 @@ public record GroupStatus(
         int toleratedFailures,
         Optional<String> problem,
         List<String> warnings,
-        String unreadyReason) {
+        String unreadyReason,
+        long timers,
+        long keys) {
     /** The state of a replica. */
     public enum State {
         /** It waits for its group to be created, for its host to be added, or for its turn to start. */
@@ -49,6 +53,39 @@ public record GroupStatus(
     public GroupStatus {
         voters = List.copyOf(voters);
         warnings = List.copyOf(warnings);
+    }
+
+    /** A status without timers and keys. */
+    public GroupStatus(
+            String name,
+            String type,
+            long clusterId,
+            State state,
+            long leader,
+            long term,
+            long commit,
+            long applied,
+            List<Long> voters,
+            int toleratedFailures,
+            Optional<String> problem,
+            List<String> warnings,
+            String unreadyReason) {
+        this(
+                name,
+                type,
+                clusterId,
+                state,
+                leader,
+                term,
+                commit,
+                applied,
+                voters,
+                toleratedFailures,
+                problem,
+                warnings,
+                unreadyReason,
+                0,
+                0);
     }
 
     /** A status without warnings and readiness. */

@@ -6,6 +6,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.SessionWindow;
@@ -459,6 +460,25 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         try (SnapshotStore.Source source = opened.source()) {
             Backup.write(opened.head(), source.data(), entries -> {}, out);
         }
+        if (!hosted) {
+            recordBackup(out);
+        }
+    }
+
+    void recordBackup(OutputStream out) throws IOException {
+        if (LastBackup.flush(out)) {
+            Promise<Done> recorded = engine().callbacks().newUnguardedPromise();
+            engine().context().lastBackup().completed(() -> recorded.answer(Done.DONE));
+            recorded.join();
+        }
+    }
+
+    /**
+     * When a member or a client last wrote a backup of the whole running cluster to its end; empty if none is known. Does not wait: a
+     * member that was down at that time learns of it soon after this call.
+     */
+    public Optional<Instant> lastBackup() {
+        return engineOrRoot().context().lastBackup().time();
     }
 
     static <T extends @Nullable Object> T await(CompletableFuture<T> future) {

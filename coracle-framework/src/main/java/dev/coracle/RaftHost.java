@@ -234,6 +234,11 @@ public final class RaftHost implements AutoCloseable {
         return host.status(host.replicas().own(), groups -> new HostStatus(id(), members(), groups));
     }
 
+    /** The {@link #status} of each host that answers within the request timeout, or five seconds if that is less. Needs no majority. */
+    public CompletableFuture<List<HostStatus>> statusOfAll() {
+        return host.statusOfAll();
+    }
+
     /** What this host knows about one group; empty if it is neither declared nor recorded, or runs on other hosts only. */
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
@@ -305,6 +310,11 @@ public final class RaftHost implements AutoCloseable {
         return root.certificateExpiry();
     }
 
+    /** When the last backup of all groups was completed, as {@link Raft#lastBackup}. */
+    public Optional<Instant> lastBackup() {
+        return root.lastBackup();
+    }
+
     /** The version of the application on this host, as {@link Raft#applicationVersion}. */
     public int applicationVersion() {
         return root.applicationVersion();
@@ -364,11 +374,16 @@ public final class RaftHost implements AutoCloseable {
         }
         if (placed || host.replicas().areChanging()) {
             backupByClient(selection, out);
-        } else if (connected) {
+            return;
+        }
+        if (connected) {
             host.backupAtOneMoment(catalogue, selection, out);
         } else {
             head.write(
                     (name, target) -> backupGroup(name, catalogue.require(name).id(), target), out);
+        }
+        if (selection.covers(catalogue)) {
+            root.recordBackup(out);
         }
     }
 
@@ -454,6 +469,11 @@ public final class RaftHost implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
         return hostId == id() ? leave() : requests().sendVoid(new RemoveTask(hostId), removalTimeout());
+    }
+
+    /** Moves all replicas off a host, as {@link HostClient#drain}. */
+    public CompletableFuture<@Nullable Void> drain(long hostId) {
+        return requests().sendVoid(MemberChanges.none().demote(hostId).task(), removalTimeout());
     }
 
     private Duration removalTimeout() {

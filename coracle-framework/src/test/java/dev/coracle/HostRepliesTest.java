@@ -34,6 +34,8 @@ class HostRepliesTest {
     private static final String STATUS_WITH_WARNINGS = STATUS.replaceFirst("00000050", "00000086")
             + "0000000100000001770000000175000000010000000000000002000000010000000000000003"
             + "00000000000000060000000000000007";
+    private static final String STATUS_WITH_TIMERS =
+            STATUS_WITH_WARNINGS.replaceFirst("00000086", "00000096") + "00".repeat(16);
 
     private static final String RELAYED = "02000000010000000301";
 
@@ -90,7 +92,7 @@ class HostRepliesTest {
                 List.of(Member.voter(2, "h:1")),
                 List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
                 List.of());
-        assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_WARNINGS + "00000000");
+        assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_TIMERS + "00000000");
         assertThat(HostStatusCall.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "00000000ff")))
                 .isEqualTo(content);
     }

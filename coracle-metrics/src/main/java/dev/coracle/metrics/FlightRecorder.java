@@ -53,6 +53,9 @@ final class FlightRecorder {
 
         @Label("Entries")
         int entries;
+
+        @Label("Group")
+        String group = "";
     }
 
     /** The one under way, or the next. The listeners' thread's. */
@@ -75,10 +78,11 @@ final class FlightRecorder {
         event.commit();
     }
 
-    void slowApply(long nanos, int entries) {
+    void slowApply(String group, long nanos, int entries) {
         SlowApply event = new SlowApply();
         event.taken = nanos;
         event.entries = entries;
+        event.group = group;
         event.commit();
     }
 }

@@ -122,8 +122,19 @@ public final class MemberObserver implements StorageObserver, RaftListener {
         for (WorkMeters each : workMeters) {
             each.applied(nanos);
         }
-        if (nanos >= SLOW_NANOS && recorder != null) {
-            recorder.slowApply(nanos, entries);
+        if (nanos >= SLOW_NANOS && recorder != null && !onHost) {
+            recorder.slowApply("", nanos, entries);
+        }
+    }
+
+    @Override
+    public void onGroupApplied(String group, long nanos, int entries) {
+        if (nanos >= SLOW_NANOS) {
+            observeHost();
+            history.happened(Severity.WARNING, group + " took " + nanos / 1_000_000 + " ms to apply commands");
+            if (recorder != null) {
+                recorder.slowApply(group, nanos, entries);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.node;
 
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.Slf4jRaftLogger;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RaftLogger;
@@ -454,6 +455,15 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder logger(RaftLogger value) {
             settings.logger = value;
+            return this;
+        }
+
+        /** Sets a text that begins the node's log lines, to tell the nodes of one process apart. A custom {@link #logger} does not get it. */
+        public Builder logPrefix(String value) {
+            settings.logPrefix = value;
+            if (settings.logger instanceof Slf4jRaftLogger) {
+                settings.logger = new Slf4jRaftLogger(value);
+            }
             return this;
         }
 

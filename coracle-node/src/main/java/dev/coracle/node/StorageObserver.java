@@ -100,6 +100,9 @@ public interface StorageObserver {
      */
     default void onApplied(long nanos, int entries) {}
 
+    /** Called on a host before each {@link #onApplied} of a replica, with the name of its group. */
+    default void onGroupApplied(String group, long nanos, int entries) {}
+
     /**
      * Called when a snapshot transfer from this leader to another member has ended.
      *

@@ -20,6 +20,7 @@ class PlacementSimulationTest {
             "HostClient.restore/1",
             "RaftHost.create/2",
             "RaftHost.delete/1",
+            "RaftHost.drain/1",
             "RaftHost.repair/1",
             "RaftHost.replicas/0",
             "RaftHost.types/0",

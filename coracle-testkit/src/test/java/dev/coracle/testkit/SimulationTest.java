@@ -60,6 +60,8 @@ class SimulationTest {
                     "ClusterClient.kind/0",
                     "ClientSession.id/0",
                     "ClientSession.nextSequence/0"),
+            "returns what this process knows, and waits for nobody",
+            List.of("Raft.lastBackup/0"),
             "sends nothing; the commands of the resumed session are operations",
             List.of("Raft.session/2", "RaftClient.session/2"),
             "the store's simulation waits for locks and events by it",

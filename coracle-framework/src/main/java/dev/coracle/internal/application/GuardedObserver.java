@@ -9,23 +9,33 @@ public final class GuardedObserver implements StorageObserver {
     private final StorageObserver target;
 
     /** Only the first failure is logged, since an observer is called for every sync. */
-    private final AtomicBoolean logged = new AtomicBoolean();
+    private final AtomicBoolean logged;
 
     /** Whether the peers are whole hosts. */
     private final boolean ofRootGroup;
 
+    /** Empty unless a hosted replica reports. */
+    private final String group;
+
     public GuardedObserver(StorageObserver target) {
-        this(target, false);
+        this(target, new AtomicBoolean(), false, "");
     }
 
-    private GuardedObserver(StorageObserver target, boolean ofRootGroup) {
+    private GuardedObserver(StorageObserver target, AtomicBoolean logged, boolean ofRootGroup, String group) {
+        this.logged = logged;
+        this.group = group;
         this.target = target;
         this.ofRootGroup = ofRootGroup;
     }
 
     /** The same for a host's root group. */
     public GuardedObserver forRootGroup() {
-        return new GuardedObserver(target, true);
+        return new GuardedObserver(target, logged, true, "");
+    }
+
+    /** The same for a hosted replica. */
+    public GuardedObserver forGroup(String name) {
+        return new GuardedObserver(target, logged, false, name);
     }
 
     @Override
@@ -85,7 +95,15 @@ public final class GuardedObserver implements StorageObserver {
 
     @Override
     public void onApplied(long nanos, int entries) {
+        if (!group.isEmpty()) {
+            onGroupApplied(group, nanos, entries);
+        }
         report(observer -> observer.onApplied(nanos, entries));
+    }
+
+    @Override
+    public void onGroupApplied(String name, long nanos, int entries) {
+        report(observer -> observer.onGroupApplied(name, nanos, entries));
     }
 
     @Override

@@ -2,10 +2,11 @@ package dev.coracle.internal.application;
 
 import dev.coracle.Usage;
 import dev.coracle.WarningSource;
+import dev.coracle.internal.base.MemberLog;
 import java.util.List;
 
 /** A state machine's warnings and usage. What it throws becomes a warning, and stops nothing. */
-public record GuardedWarnings(WarningSource source) implements WarningSource {
+public record GuardedWarnings(WarningSource source, MemberLog log) implements WarningSource {
     @Override
     public List<String> warnings() {
         try {
@@ -20,7 +21,7 @@ public record GuardedWarnings(WarningSource source) implements WarningSource {
         try {
             return ApplicationCode.call(machine -> List.copyOf(machine.usage()), source);
         } catch (ApplicationCode.FailedException e) {
-            e.log("the usage() of the state machine threw");
+            e.log(log.named("the usage() of the state machine threw"));
             return List.of();
         }
     }

@@ -31,6 +31,11 @@ public record GroupSelection(
         return HostBackup.of(catalogue, named == null ? clustersIn(catalogue).keySet() : named);
     }
 
+    /** Whether no group is left out. */
+    public boolean covers(CatalogueState catalogue) {
+        return catalogue.groups().keySet().stream().allMatch(wanted);
+    }
+
     /** Whether no other group can matter. */
     public boolean isSingle() {
         return named != null && named.size() <= 1;

@@ -2,7 +2,6 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.Member;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.Route;
@@ -18,15 +17,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes snapshots on request. A linearizable read comes first, so that the snapshot covers everything that was
  * acknowledged before the request.
  */
 public final class SnapshotTaker {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final Supplier<@Nullable TaskContext> context;
     private final Supplier<List<Member>> members;
@@ -98,9 +94,11 @@ public final class SnapshotTaker {
                     if (leading.stream().anyMatch(CompletableFuture::join)) {
                         takeComplete(deadlineNanos, reply);
                     } else {
-                        LOG.warn(
-                                "{} reaches no leader: its snapshot covers only what it knows to be committed",
-                                Ids.nameOf(local.node().id()));
+                        local.replica()
+                                .log()
+                                .warn(
+                                        "{} reaches no leader: its snapshot covers only what it knows to be committed",
+                                        Ids.nameOf(local.node().id()));
                         local.node().snapshot(deadlineNanos, reply);
                     }
                 });

@@ -29,11 +29,16 @@ public record MemberLog(String group) {
         }
     }
 
-    public void error(String format, @Nullable Object... arguments) {
-        LOG.error(group.isEmpty() ? format : named(format), arguments);
+    public void warn(String format, @Nullable Object... arguments) {
+        LOG.warn(named(format), arguments);
     }
 
-    private String named(String format) {
-        return "group \"" + group + "\": " + format;
+    public void error(String format, @Nullable Object... arguments) {
+        LOG.error(named(format), arguments);
+    }
+
+    /** Puts the group's name, if there is one, in front of a line. */
+    public String named(String line) {
+        return group.isEmpty() ? line : "group \"" + group + "\": " + line;
     }
 }

@@ -1,11 +1,8 @@
 package dev.coracle.internal.checkpoint;
 
-import dev.coracle.internal.base.Logging;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Watches a damaged or unreadable file that the machine still uses, and that every further checkpoint would therefore have.
@@ -13,7 +10,6 @@ import org.slf4j.LoggerFactory;
  * only once the cluster works without it: its log and its vote are sound, and its state may be the only one.
  */
 final class DamageWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Each look reads the file. */
     private static final int ELECTION_TIMEOUTS_PER_LOOK = 5;
@@ -52,7 +48,7 @@ final class DamageWatch {
         String text = "it can send no snapshot and no backup, because "
                 + found.cause().getMessage();
         if (suspects.lastingFault() == null) {
-            LOG.error("this member leaves leadership to others: {}", text);
+            member.log().error("this member leaves leadership to others: {}", text);
         }
         // Before the others are asked: of two damaged members, at least one sees the other's warning.
         suspects.setLastingFault(text);

@@ -6,6 +6,7 @@ import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.node.Disk;
@@ -62,7 +63,11 @@ public final class DiskMachine implements MachineSnapshots {
      * @param worker may wait for the disk
      */
     public record Surroundings(
-            Consumer<StorageException> stop, World.Worker worker, long electionNanos, OtherMembers others) {}
+            Consumer<StorageException> stop,
+            World.Worker worker,
+            long electionNanos,
+            OtherMembers others,
+            MemberLog log) {}
 
     public DiskMachine(
             DiskStateMachine<?, ?> machine,
@@ -276,7 +281,7 @@ public final class DiskMachine implements MachineSnapshots {
         try {
             close();
         } catch (Throwable thrown) {
-            LOG.error("closing the state machine failed: {}", ApplicationCode.describe(thrown));
+            member.log().error("closing the state machine failed: {}", ApplicationCode.describe(thrown));
         } finally {
             ended.complete(true);
         }

@@ -45,6 +45,7 @@ public final class BackupReceiver {
             session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
         }
         write(calls, session, session.member.list().kind(), out);
+        calls.recordBackup(session.member.address(), out);
     }
 
     /** Fetches a group's backup from a host, and writes it. Returns false if the host does not run the group. */

@@ -89,7 +89,7 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
             park(attempt, noLeaderReason);
             return null;
         } else if (attempt.task() instanceof LocateTask task) {
-            attempt.onReply(TaskCodec.result(task, Done.DONE), RawNode.NONE);
+            attempt.onReply(TaskCodec.result(task, Done.DONE, ""), RawNode.NONE);
             return null;
         }
         return choose(attempt, nowNanos, known.row);

@@ -150,6 +150,9 @@ public final class HostBackups {
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
+        if (selection.covers(catalogue)) {
+            calls.recordBackup(hosts.get(0), out);
+        }
     }
 
     public void writeGroup(String group, OutputStream out) throws IOException {

@@ -8,6 +8,8 @@ import dev.coracle.RaftException;
 import dev.coracle.StopCheck;
 import dev.coracle.Verification;
 import dev.coracle.World;
+import dev.coracle.internal.backup.FetchedData;
+import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
@@ -34,6 +36,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -46,6 +49,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -331,6 +335,28 @@ public final class OperatorCalls {
                 address -> address.equals(found.address())
                         ? CompletableFuture.completedFuture(found)
                         : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
+    }
+
+    /** Flushes a complete backup, and tells a member of it, who tells the others. Blocks the calling thread. */
+    void recordBackup(String source, OutputStream out) throws IOException {
+        if (!LastBackup.flush(out)) {
+            return;
+        }
+        try {
+            FetchedData.await(run(
+                    timeout,
+                    () -> StaggeredCalls.first(
+                            worker,
+                            Stream.concat(Stream.of(source), cluster.addresses().stream())
+                                    .distinct()
+                                    .toList(),
+                            timeout.toNanos() / 3,
+                            address -> call(
+                                    cluster.id(), address, CallKind.LAST_BACKUP, LastBackup.completion(), timeout))));
+        } catch (IOException e) {
+            // The backup is good nevertheless, and older members keep no such record.
+            LOG.debug("no member has recorded the time of the backup: {}", e.getMessage());
+        }
     }
 
     Duration timeout() {

@@ -60,6 +60,9 @@ public final class DataDirectory implements AutoCloseable {
     /** Set while an empty directory waits for its cluster; its value is {@link #promisedIncarnation}. */
     private final MarkerFile waiting;
 
+    /** Its value is the id of the cluster, a hyphen, and {@link #lastBackupMillis}. */
+    private final MarkerFile lastBackup;
+
     /** Guarded by this. */
     private boolean closed;
 
@@ -85,6 +88,7 @@ public final class DataDirectory implements AutoCloseable {
         restoring = new MarkerFile(disk, path, "restoring");
         firstLevel = new MarkerFile(disk, path, "level-1");
         waiting = new MarkerFile(disk, path, "waiting");
+        lastBackup = new MarkerFile(disk, path, "last-backup");
     }
 
     /** Creates the stand-in for an in-memory node. */
@@ -136,7 +140,8 @@ public final class DataDirectory implements AutoCloseable {
     private void readMarkers(Disk storage) throws StorageException {
         try {
             for (String name : storage.list(path)) {
-                List.of(awaitsVote, founder, restoring, firstLevel, waiting).forEach(marker -> marker.recognize(name));
+                List.of(awaitsVote, founder, restoring, firstLevel, waiting, lastBackup)
+                        .forEach(marker -> marker.recognize(name));
             }
             if (waiting.value() != null) {
                 // The process that wrote it may have been killed before its sync.
@@ -246,6 +251,21 @@ public final class DataDirectory implements AutoCloseable {
         if (!closed) {
             firstLevel.set(
                     ids.isEmpty() ? null : ids.stream().map(Long::toHexString).collect(Collectors.joining(",")));
+        }
+    }
+
+    /** When this cluster's last backup was completed, in milliseconds since 1970; 0 if none is recorded. */
+    public long lastBackupMillis() {
+        String value = lastBackup.value();
+        return value != null && value.matches(Long.toHexString(member().clusterId()) + "-\\d{1,18}")
+                ? Long.parseLong(value.substring(value.indexOf('-') + 1))
+                : 0;
+    }
+
+    /** Durably sets {@link #lastBackupMillis}. Does nothing once the directory is closed. */
+    public synchronized void setLastBackupMillis(long millis) throws StorageException {
+        if (!closed) {
+            lastBackup.set(Long.toHexString(member().clusterId()) + "-" + millis);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
 import dev.coracle.StartException;
@@ -31,6 +32,7 @@ import dev.coracle.internal.settings.HostBudgets;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.status.StopSurvey;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.Failure;
@@ -39,6 +41,8 @@ import dev.coracle.node.StorageException;
 import dev.coracle.wal.shared.HostStorage;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -244,21 +248,34 @@ public final class RunningHost {
         Promise<StopCheck> promise = root.callbacks().newUnguardedPromise();
         Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
         root.reports().collect(resources.timing.requestDeadlineNanos(), Replies.onDone(reply, hosts -> {
-            var unused = StopSurvey.ofHost(id, hosts, this::groupsOf).thenAccept(reply::done);
+            var unused = StopSurvey.ofHost(
+                            id, hosts, host -> groupsOf(host, root.requests().timeout()))
+                    .thenAccept(reply::done);
         }));
         return promise;
     }
 
-    private CompletableFuture<HostStatusCall.Content> groupsOf(Member host) {
+    /** Leaves out the hosts that do not answer, and never fails. */
+    public CompletableFuture<List<HostStatus>> statusOfAll() {
+        Promise<List<HostStatus>> promise = root.callbacks().newUnguardedPromise();
+        Duration timeout = Collections.min(List.of(root.requests().timeout(), StatusCall.TIMEOUT));
+        List<CompletableFuture<Optional<HostStatus>>> answers = root.view().members().stream()
+                .map(host -> groupsOf(host, timeout)
+                        .thenApply(content -> Optional.of(content.status()))
+                        .exceptionally(silent -> Optional.empty()))
+                .toList();
+        var unused = CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> promise.answer(answers.stream()
+                        .flatMap(answer -> answer.join().stream())
+                        .toList()));
+        return promise;
+    }
+
+    private CompletableFuture<HostStatusCall.Content> groupsOf(Member host, Duration timeout) {
         if (host.id() != root.node().id()) {
-            return HostStatusCall.ask(
-                    root.context().caller(),
-                    0,
-                    host.id(),
-                    host.address(),
-                    root.requests().timeout());
+            return HostStatusCall.ask(root.context().caller(), 0, host.id(), host.address(), timeout);
         }
-        return reports.ask(replicas.own(), resources.timing.requestDeadlineNanos())
+        return reports.ask(replicas.own(), resources.timing.nanoTime() + timeout.toNanos())
                 .thenApply(samples -> HostStatusCall.Content.of(
                         host.id(),
                         root.view().members(),

@@ -1,6 +1,7 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.effects.leader.Recipients;
 import dev.coracle.internal.local.GroupContacts;
@@ -78,6 +79,9 @@ public interface GroupContext {
 
     /** When the member's certificate expires; empty without one. */
     Optional<Instant> certificateExpiry();
+
+    /** Concerns the whole cluster, also on a host. */
+    LastBackup lastBackup();
 
     /** Ends the group's messages and calls. Called at the stop, after the node's threads have ended. */
     void disconnect();

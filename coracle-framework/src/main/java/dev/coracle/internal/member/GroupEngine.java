@@ -126,8 +126,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
         machine = new MachineUse<>(settings.machine, settings.applied);
         DiskPeers others = new DiskPeers(node, context.versions(), this::reports, timing);
-        DiskMachine.Surroundings surroundings =
-                new DiskMachine.Surroundings(lifecycle::fail, resources.backupWorker, timing.electionNanos(), others);
+        DiskMachine.Surroundings surroundings = new DiskMachine.Surroundings(
+                lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
         stores = context.storage().open(machine, surroundings);
         transfers = new TransferTracker(stores.streams());
         rules = new EffectRules<>(settings, context.storage().agreements());
@@ -171,6 +171,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 resources.backupWorker);
         digest = new LocalDigest(
                 node.id(),
+                resources.log,
                 replica::pinDigest,
                 replica.pinPermit(),
                 replica::membership,
@@ -255,8 +256,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     private LocalStatus newStatus(ActivityCounters counters) {
-        WarningSource machineStatus =
-                settings.machine instanceof WarningSource source ? new GuardedWarnings(source) : List::of;
+        WarningSource machineStatus = settings.machine instanceof WarningSource source
+                ? new GuardedWarnings(source, resources.log)
+                : List::of;
         return new LocalStatus(
                 node,
                 view,

@@ -5,6 +5,7 @@ import dev.coracle.RaftListener;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
@@ -26,6 +27,7 @@ final class ListenerNotifier {
     private final Lifecycle lifecycle;
     private final World.Worker retryWorker;
     private final Timing timing;
+    private final MemberLog log;
     private final List<RaftListener> listeners;
     private final World.@Nullable Worker worker;
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -45,6 +47,7 @@ final class ListenerNotifier {
     private boolean notifiedStop;
 
     ListenerNotifier(
+            MemberLog log,
             Lifecycle lifecycle,
             World.Worker retryWorker,
             Timing timing,
@@ -54,6 +57,7 @@ final class ListenerNotifier {
         this.lifecycle = lifecycle;
         this.retryWorker = retryWorker;
         this.timing = timing;
+        this.log = log;
         this.listeners = List.copyOf(listeners);
         this.worker = listeners.isEmpty() ? null : threads.worker(name);
     }
@@ -156,7 +160,7 @@ final class ListenerNotifier {
             try {
                 ApplicationCode.run(event, listener);
             } catch (ApplicationCode.FailedException e) {
-                e.log("a listener threw; the member continues");
+                e.log(log.named("a listener threw; the member continues"));
             }
         }
     }

@@ -3,7 +3,6 @@ package dev.coracle.internal.member;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.StopFuture;
@@ -15,15 +14,12 @@ import dev.coracle.internal.world.Waits;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The lifecycle, the workers and the listeners of a member, which exist before its id is known. Shuts the member down in
  * order when it stops or its start fails.
  */
 public final class MemberResources {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     public final Lifecycle lifecycle = new Lifecycle(this::beginShutDown);
     public final Timing timing;
@@ -70,7 +66,7 @@ public final class MemberResources {
         worker = threads.worker("coracle-worker-" + name, lifecycle::fail);
         backupWorker = threads.worker("coracle-backup-" + name);
         listeners = new ListenerNotifier(
-                lifecycle, worker, timing, settings.listeners, threads, "coracle-listener-" + name);
+                log, lifecycle, worker, timing, settings.listeners, threads, "coracle-listener-" + name);
         parts = List.of(worker, backupWorker);
     }
 
@@ -141,7 +137,7 @@ public final class MemberResources {
             // A failed log repeats its error on close, so errors are only logged after a normal stop.
             StopReason reason = lifecycle.stopReason();
             if (reason == null || reason.kind() != StopReason.Kind.FAILED) {
-                LOG.warn("while stopping: {}", e.toString());
+                log.warn("while stopping: {}", e.toString());
             }
         }
     }

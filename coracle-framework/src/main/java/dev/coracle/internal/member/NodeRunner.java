@@ -5,6 +5,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Effects;
+import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.effects.state.Message;
 import dev.coracle.internal.local.FailureAdvice;
@@ -22,6 +23,7 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.RaftObserver;
 import java.io.UncheckedIOException;
@@ -158,9 +160,19 @@ final class NodeRunner {
                 .maxPendingBytes(settings.maxPendingBytes)
                 .heapBytes(threads.heap().maxBytes())
                 .clock(clock)
+                .logPrefix(
+                        settings.isHost()
+                                ? "the list of groups: "
+                                : replica.log().named(""))
                 .observer(observer)
-                .storageObserver(settings.storageObserver, clock)
+                .storageObserver(storageObserver(), clock)
                 .build();
+    }
+
+    private StorageObserver storageObserver() {
+        return !settings.group.isEmpty() && settings.storageObserver instanceof GuardedObserver guarded
+                ? guarded.forGroup(settings.group)
+                : settings.storageObserver;
     }
 
     /** Reads applied entries, as {@link LogStore#read}. Only for a hosted replica, whose log can be read until it is dropped. */

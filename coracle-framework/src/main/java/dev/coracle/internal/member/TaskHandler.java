@@ -252,7 +252,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
 
         @Override
         public void done(T result) {
-            byte[] answer = TaskCodec.result(task, result);
+            byte[] answer = TaskCodec.result(task, result, settings.group);
             if (task.kind() == CallKind.QUERY) {
                 responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
             } else {

@@ -68,7 +68,7 @@ public final class NativeMembership implements RootProtocol {
                 .durableCommits(host)
                 .shareCommit(true)
                 .fastFailover(true)
-                .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership));
+                .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership, replica.log()));
     }
 
     private static List<Bootstrap.Peer> bootstrap(ClusterFile file) {

@@ -2,6 +2,7 @@ package dev.coracle.internal.process;
 
 import dev.coracle.World;
 import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -24,6 +25,7 @@ final class CallDispatcher implements CallHandler {
     private final PeerAdmission admission;
     private final VersionFloor floor;
     private final BackupSender backups;
+    private final LastBackup lastBackup;
     private final World.Worker worker;
     private final Settings<?, ?, ?> settings;
     private final DataDirectory directory;
@@ -33,6 +35,7 @@ final class CallDispatcher implements CallHandler {
             PeerAdmission admission,
             VersionFloor floor,
             BackupSender backups,
+            LastBackup lastBackup,
             World.Worker worker,
             Settings<?, ?, ?> settings,
             DataDirectory directory) {
@@ -40,6 +43,7 @@ final class CallDispatcher implements CallHandler {
         this.admission = admission;
         this.floor = floor;
         this.backups = backups;
+        this.lastBackup = lastBackup;
         this.worker = worker;
         this.settings = settings;
         this.directory = directory;
@@ -77,6 +81,7 @@ final class CallDispatcher implements CallHandler {
                     worker.execute(() -> admission.confirm(identity, responder));
                 }
                 case BACKUP -> backups.handle(new ByteReader(request), responder);
+                case LAST_BACKUP -> lastBackup.handle(new ByteReader(request), responder);
                 default -> group.handle(from, kind, request, responder);
             }
         } catch (MalformedException | IllegalArgumentException e) {

@@ -9,6 +9,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.directory.ClusterFile;
@@ -103,6 +104,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     private final MembershipRecorder recorder;
     private final RootProtocol protocol;
     private final BackupSender backups;
+    private final LastBackup lastBackup;
 
     private final NodeSlot node;
     private final GroupEngine<C, R, S> root;
@@ -226,6 +228,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         recorder = new MembershipRecorder(node, root.replica(), directory, contacts, lifecycle, worker, timing);
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
+        lastBackup = new LastBackup(directory, root.view()::members, network, resources.backupWorker, timer, timing);
         root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
     }
 
@@ -357,7 +360,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                 admission,
                 new PeerObserver(
                         replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
-                hosting.calls(new CallDispatcher(root.calls(), admission, floor, backups, worker, settings, directory)),
+                hosting.calls(new CallDispatcher(
+                        root.calls(), admission, floor, backups, lastBackup, worker, settings, directory)),
                 settings.isHost()
                         ? null
                         : new RaftifyService<>(
@@ -492,6 +496,11 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         @Override
         public Optional<Instant> certificateExpiry() {
             return certificate.expiry();
+        }
+
+        @Override
+        public LastBackup lastBackup() {
+            return lastBackup;
         }
 
         @Override

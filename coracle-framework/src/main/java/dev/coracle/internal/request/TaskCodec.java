@@ -2,6 +2,7 @@ package dev.coracle.internal.request;
 
 import dev.coracle.Codec;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -118,7 +119,7 @@ public final class TaskCodec {
     }
 
     /** Encodes a result. If the codec throws, encodes a failure that does not claim that the task had no effect. */
-    public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result) {
+    public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result, String group) {
         ByteWriter out = new ByteWriter().bool(true);
         try {
             ApplicationCode.run(writer -> task.writeResult(result, writer), out);
@@ -126,7 +127,7 @@ public final class TaskCodec {
             if (result == null) {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
-            e.log("a request succeeded, but its result cannot be encoded");
+            e.log(new MemberLog(group).named("a request succeeded, but its result cannot be encoded"));
             // The caller would retry a query with an unknown outcome until its deadline.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
             return failure(Replies.failure(

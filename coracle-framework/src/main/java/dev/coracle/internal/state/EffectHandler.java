@@ -3,6 +3,7 @@ package dev.coracle.internal.state;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.Returned;
+import dev.coracle.internal.base.MemberLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Supplier;
@@ -31,6 +32,9 @@ public interface EffectHandler<C, R extends @Nullable Object> {
             super(message);
         }
     }
+
+    /** Logs in the name of the group. Thread-safe. */
+    MemberLog log();
 
     /** Sets the term of the entry that follows. */
     void onEntry(long term);

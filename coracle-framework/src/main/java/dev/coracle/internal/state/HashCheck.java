@@ -1,7 +1,7 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -17,8 +17,6 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects members that applied different entries. With its heartbeats the leader sends a <em>claim</em>: the end of its
@@ -32,7 +30,6 @@ import org.slf4j.LoggerFactory;
  * {@link #MAX_MISMATCH_HEARTBEATS} heartbeats.
  */
 public final class HashCheck implements HeartbeatNotes {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** How long a follower with a mismatch waits for a majority to decide. */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
@@ -53,6 +50,7 @@ public final class HashCheck implements HeartbeatNotes {
     private record Claim(long leader, Point point) {}
 
     private final HashChain chain;
+    private final MemberLog log;
     private final LongSupplier id;
     private final Supplier<Membership> membership;
 
@@ -82,7 +80,8 @@ public final class HashCheck implements HeartbeatNotes {
      * @param id this member's id
      * @param membership the members whose reports count
      */
-    public HashCheck(HashChain chain, LongSupplier id, Supplier<Membership> membership) {
+    public HashCheck(HashChain chain, LongSupplier id, Supplier<Membership> membership, MemberLog log) {
+        this.log = log;
         this.chain = chain;
         this.id = id;
         this.membership = membership;
@@ -156,7 +155,7 @@ public final class HashCheck implements HeartbeatNotes {
                 onReport(from, point);
             }
         } catch (MalformedException e) {
-            LOG.warn("a heartbeat note from {} cannot be read: {}", Ids.nameOf(from), e.getMessage());
+            log.warn("a heartbeat note from {} cannot be read: {}", Ids.nameOf(from), e.getMessage());
         }
     }
 
@@ -202,7 +201,7 @@ public final class HashCheck implements HeartbeatNotes {
         }
         Mismatch previous = mismatch;
         if (previous == null || previous.leader != leader) {
-            LOG.error(
+            log.error(
                     "{} has applied different entries than {}, up to {}: the hash here is {}, there {}",
                     name(),
                     Ids.nameOf(leader),
@@ -256,7 +255,7 @@ public final class HashCheck implements HeartbeatNotes {
         }
         agreed.remove(from);
         if (differing.put(from, reported) == null) {
-            LOG.error(
+            log.error(
                     "{} has applied different entries than its leader, {}, up to {}: the hash there is {}, here {}",
                     Ids.nameOf(from),
                     name(),

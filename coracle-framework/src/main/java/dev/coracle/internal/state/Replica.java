@@ -8,6 +8,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.effects.Returned;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.Version;
@@ -83,7 +84,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final Function<R, byte[]> encodeResult;
     private final Sessions sessions = new Sessions();
     private final HashChain hash = new HashChain();
-    private final SkippedEntries skips = new SkippedEntries();
+    private final SkippedEntries skips;
     private final ReadProgress restoreProgress = new ReadProgress();
     private final CommandTracker tracker = new CommandTracker();
     private final ReplayedKind replayedKind = new ReplayedKind();
@@ -117,6 +118,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             boolean olderMembers,
             EffectHandler<C, R> effects) {
         this.effects = effects;
+        skips = new SkippedEntries(effects.log());
         this.machine = machine;
         this.snapshots = snapshots;
         this.commands = format.commandCodec(commands);
@@ -184,6 +186,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     public void begin(Membership initial, Consumer<Membership> listener) {
         onMembership = listener;
         membership = initial;
+    }
+
+    /** Logs in the name of the group. Thread-safe. */
+    public MemberLog log() {
+        return effects.log();
     }
 
     /** The log format of the cluster's dialect. Thread-safe. */
@@ -328,7 +335,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             } else {
                 sessions.applied(command, index, null);
             }
-            e.log("the result of entry " + index + " cannot be encoded; its command is applied");
+            e.log(log().named("the result of entry " + index + " cannot be encoded; its command is applied"));
         }
     }
 
@@ -464,7 +471,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             @Override
             public void close() {
                 try {
-                    guard.close(state);
+                    guard.close(state, log());
                 } finally {
                     pinPermit.release();
                 }

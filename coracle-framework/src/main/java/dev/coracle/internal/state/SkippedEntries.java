@@ -1,7 +1,7 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -10,12 +10,9 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The entries that the operator wants skipped. Thread-safe. */
 public final class SkippedEntries {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Those that the applier has not reached yet. */
     private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
@@ -25,6 +22,12 @@ public final class SkippedEntries {
 
     /** Tells the groups of a host apart in the log. */
     private volatile long cluster;
+
+    private final MemberLog log;
+
+    SkippedEntries(MemberLog log) {
+        this.log = log;
+    }
 
     /**
      * Adds an entry before the applier runs. It need not be in the log yet, since this member may be new or behind.
@@ -56,7 +59,7 @@ public final class SkippedEntries {
             return false;
         }
         skipped.put(index, members);
-        LOG.warn(
+        log.warn(
                 "the command of entry {} is skipped, as configured ({})",
                 index,
                 cluster == 0 ? "on the member that this log comes from" : new EntryName(cluster, index));
@@ -84,7 +87,7 @@ public final class SkippedEntries {
     /** Drops the entries up to an applied index. Skipping anything but a command would break members and sessions. */
     void appliedTo(long index) {
         while (!pending.isEmpty() && pending.first() <= index) {
-            LOG.warn("entry {} is not skipped: it holds no new command of the application", pending.pollFirst());
+            log.warn("entry {} is not skipped: it holds no new command of the application", pending.pollFirst());
         }
     }
 

@@ -2,6 +2,7 @@ package dev.coracle.internal.state;
 
 import dev.coracle.StateMachine.PinnedState;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.MemberLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
@@ -49,11 +50,11 @@ public final class SnapshotGuard {
         warning = null;
     }
 
-    void close(PinnedState state) {
+    void close(PinnedState state, MemberLog log) {
         try {
             ApplicationCode.run(PinnedState::close, state);
         } catch (ApplicationCode.FailedException e) {
-            e.log("closing a pinned state failed");
+            e.log(log.named("closing a pinned state failed"));
         }
     }
 

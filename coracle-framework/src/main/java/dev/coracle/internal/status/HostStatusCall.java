@@ -106,6 +106,8 @@ public final class HostStatusCall {
                 .ids(replica.silentHosts())
                 .int64(replica.commit())
                 .int64(replica.lastIndex())
+                .int64(group.timers())
+                .int64(group.keys())
                 .toByteArray();
     }
 
@@ -143,6 +145,12 @@ public final class HostStatusCall {
             warnings.add(in.text("warning"));
         }
         String unreadyReason = newer ? in.text("unreadyReason") : "";
+        List<Long> lastVoters = newer ? in.ids("lastVoters") : List.of();
+        List<Long> silentHosts = newer ? in.ids("silentHosts") : List.of();
+        long storedCommit = newer ? in.int64("storedCommit") : 0;
+        long lastIndex = newer ? in.int64("lastIndex") : 0;
+        long timers = in.hasMore() ? in.int64("timers") : 0;
+        long keys = in.hasMore() ? in.int64("keys") : 0;
         GroupStatus status = new GroupStatus(
                 name,
                 type,
@@ -156,14 +164,11 @@ public final class HostStatusCall {
                 tolerated,
                 problem,
                 warnings,
-                unreadyReason);
+                unreadyReason,
+                timers,
+                keys);
         return newer
-                ? new ReplicaReport(
-                        status,
-                        in.ids("lastVoters"),
-                        in.ids("silentHosts"),
-                        in.int64("storedCommit"),
-                        in.int64("lastIndex"))
+                ? new ReplicaReport(status, lastVoters, silentHosts, storedCommit, lastIndex)
                 : ReplicaReport.of(status);
     }
 

@@ -4,6 +4,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.CommandTracker;
@@ -33,6 +34,7 @@ public final class LocalDigest {
     private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
 
     private final long id;
+    private final MemberLog log;
     private final Supplier<Optional<StateMachine.PinnedState>> pins;
     private final PinPermit permit;
     private final Supplier<Membership> membership;
@@ -51,6 +53,7 @@ public final class LocalDigest {
 
     public LocalDigest(
             long id,
+            MemberLog log,
             Supplier<Optional<StateMachine.PinnedState>> pins,
             PinPermit permit,
             Supplier<Membership> membership,
@@ -58,6 +61,7 @@ public final class LocalDigest {
             World.Worker worker,
             Timing timing) {
         this.id = id;
+        this.log = log;
         this.pins = pins;
         this.permit = permit;
         this.membership = membership;
@@ -136,7 +140,7 @@ public final class LocalDigest {
             try {
                 ApplicationCode.run(StateMachine.PinnedState::close, state);
             } catch (ApplicationCode.FailedException e) {
-                e.log("closing a pinned state failed");
+                e.log(log.named("closing a pinned state failed"));
             } finally {
                 permit.release();
             }
@@ -239,7 +243,7 @@ public final class LocalDigest {
                 if (e.thrown().getCause() instanceof MachineSnapshots.UnavailableException unavailable) {
                     progress = DigestReply.failed(String.valueOf(unavailable.getMessage()));
                 } else {
-                    e.log(action + " a snapshot for a verification failed");
+                    e.log(log.named(action + " a snapshot for a verification failed"));
                     String hint =
                             e.thrown() instanceof ConcurrentModificationException ? ", so its state is not pinned" : "";
                     progress = DigestReply.failed(action + " its snapshot threw " + e.getMessage() + hint);

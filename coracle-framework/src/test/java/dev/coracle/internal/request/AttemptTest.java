@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /** The certainty with which a session's command ends, for scripted answers in simulated time. */
 class AttemptTest {
     private static final SessionId SESSION = new SessionId(1, 1);
-    private static final byte[] RESULT = TaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L);
+    private static final byte[] RESULT = TaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L, "");
 
     private final Script script = new Script();
     private final CommandSender<String, Long> requests = new CommandSender<>(

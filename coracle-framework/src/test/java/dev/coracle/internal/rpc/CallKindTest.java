@@ -47,6 +47,7 @@ class CallKindTest {
             75 CATALOGUE administrator essential
             76 GROUP_BACKUP administrator essential
             77 GROUP_CUT administrator essential
+            127 LAST_BACKUP administrator essential
             80 PROPOSE_WITH_KEY client command state settled
             81 DELIVER member command settled
             82 EFFECTS administrator essential

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
@@ -24,7 +25,10 @@ class HashCheckTest {
         Node(long id) {
             this.id = id;
             check = new HashCheck(
-                    chain, () -> id, () -> new Membership(chain.index(), MemberTable.EMPTY, configuration));
+                    chain,
+                    () -> id,
+                    () -> new Membership(chain.index(), MemberTable.EMPTY, configuration),
+                    new MemberLog(""));
         }
 
         void apply(long from, long to) {

@@ -8,6 +8,7 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Returned;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.Settings;
@@ -28,6 +29,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
 
     private final EffectState state = new EffectState();
     private final Codec<C> codec;
+    private final MemberLog log;
     private final KeyRules<R> keys;
     private final UnaryOperator<String> names;
     private final ChangeDetector detector;
@@ -50,7 +52,8 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     public EffectRules(Settings<C, R, ?> settings, AgreementStore agreements) {
         detector = new ChangeDetector(settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
-        keys = new KeyRules<>(state, settings.results);
+        log = new MemberLog(settings.group);
+        keys = new KeyRules<>(state, settings.results, log);
         names = settings.names;
         active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
         activeFromStart = active != null && settings.effectsSince == 0;
@@ -67,6 +70,11 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     /** Thread-safe. */
     public boolean hasHistory() {
         return hasHistory;
+    }
+
+    @Override
+    public MemberLog log() {
+        return log;
     }
 
     @Override

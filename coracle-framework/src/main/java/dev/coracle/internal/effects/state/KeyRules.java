@@ -5,6 +5,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.state.EffectHandler;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.node.Failure;
@@ -29,9 +30,11 @@ final class KeyRules<R extends @Nullable Object> {
     private static final int HEAD_BYTES = Long.BYTES + 1;
 
     private final EffectState state;
+    private final MemberLog log;
     private final Function<R, byte[]> encodeResult;
 
-    KeyRules(EffectState state, Codec<R> results) {
+    KeyRules(EffectState state, Codec<R> results, MemberLog log) {
+        this.log = log;
         this.state = state;
         this.encodeResult = results::encode;
     }
@@ -89,7 +92,7 @@ final class KeyRules<R extends @Nullable Object> {
                 return payload(fingerprint, RESULT, bytes);
             }
         } catch (ApplicationCode.FailedException e) {
-            e.log("the result of entry " + entry.index() + " cannot be encoded; its command is applied");
+            e.log(log.named("the result of entry " + entry.index() + " cannot be encoded; its command is applied"));
         }
         return payload(fingerprint, RESULT_GONE, new byte[0]);
     }

@@ -74,7 +74,7 @@ public final class HostedMembership implements MembershipProtocol {
         config.groupName(row.name())
                 .shareCommit(true)
                 .fastFailover(true)
-                .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership).sparse());
+                .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership, replica.log()).sparse());
     }
 
     /** Called once the node runs. */

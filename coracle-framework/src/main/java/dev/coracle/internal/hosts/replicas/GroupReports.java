@@ -2,6 +2,7 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.GroupStatus;
 import dev.coracle.RaftStatus;
+import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
@@ -81,6 +82,7 @@ public final class GroupReports {
         warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
         String unreadyReason = ReplicaRow.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
+        EffectsStatus effects = engine.effects().status();
         GroupStatus status = new GroupStatus(
                 slot.name(),
                 slot.type(),
@@ -94,7 +96,9 @@ public final class GroupReports {
                 vitals.toleratedFailures(),
                 Optional.empty(),
                 warnings,
-                unreadyReason);
+                unreadyReason,
+                effects.timers(),
+                effects.keys());
         return new ReplicaSample(
                 report(slot, status, status.voters(), hostsOf(vitals.silentPeers())),
                 slot.isPlaced(),

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.effects.leader.Recipients;
 import dev.coracle.internal.local.Endpoint;
@@ -76,6 +77,11 @@ record ReplicaContext(
     @Override
     public Optional<Instant> certificateExpiry() {
         return root.certificateExpiry();
+    }
+
+    @Override
+    public LastBackup lastBackup() {
+        return root.lastBackup();
     }
 
     @Override

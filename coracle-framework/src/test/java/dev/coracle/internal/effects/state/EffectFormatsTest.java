@@ -10,6 +10,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.Returned;
+import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -127,7 +128,7 @@ class EffectFormatsTest {
 
     @Test
     void aKeyCountsUntilItsExpiryAndNoLonger() {
-        KeyRules<Long> keys = new KeyRules<>(new EffectState(), Codec.int64());
+        KeyRules<Long> keys = new KeyRules<>(new EffectState(), Codec.int64(), new MemberLog(""));
         EffectHandler.Commands<Long> machine = new EffectHandler.Commands<>() {
             @Override
             public Long apply(EntryInfo entry, byte[] command) {

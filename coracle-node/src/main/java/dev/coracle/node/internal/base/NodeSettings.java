@@ -72,7 +72,8 @@ public final class NodeSettings implements Cloneable {
     public List<Bootstrap.Peer> bootstrap = List.of();
     public ConfState initialConfiguration = ConfState.EMPTY;
     public long firstLeader = RawNode.NONE;
-    public RaftLogger logger = new Slf4jRaftLogger();
+    public RaftLogger logger = new Slf4jRaftLogger("");
+    public String logPrefix = "";
     public RaftObserver observer = RaftObserver.NONE;
     public StorageObserver storageObserver = StorageObserver.NONE;
     public Clock storageClock = () -> 0;

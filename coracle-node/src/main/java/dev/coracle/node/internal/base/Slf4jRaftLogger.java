@@ -8,8 +8,13 @@ import org.slf4j.LoggerFactory;
  * Passes the Raft core's log lines to the SLF4J logger {@code dev.coracle.raft}. INFO becomes DEBUG and DEBUG becomes
  * TRACE, because the core logs several lines for each write.
  */
-final class Slf4jRaftLogger implements RaftLogger {
+public final class Slf4jRaftLogger implements RaftLogger {
     private final Logger logger = LoggerFactory.getLogger("dev.coracle.raft");
+    private final String prefix;
+
+    public Slf4jRaftLogger(String prefix) {
+        this.prefix = prefix;
+    }
 
     @Override
     public boolean enabled(Level level) {
@@ -22,7 +27,8 @@ final class Slf4jRaftLogger implements RaftLogger {
     }
 
     @Override
-    public void log(Level level, String text) {
+    public void log(Level level, String line) {
+        String text = prefix + line;
         switch (level) {
             case DEBUG -> logger.trace(text);
             case INFO -> logger.debug(text);

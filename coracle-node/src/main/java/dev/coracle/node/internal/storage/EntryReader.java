@@ -55,7 +55,10 @@ public final class EntryReader extends NodeAgent {
                 next.temporaryFailure = String.valueOf(e.getMessage());
             } else if (next.optional) {
                 LOG.warn(
-                        "the entries from {} on cannot be read, so the snapshot is sent: {}", next.low, e.getMessage());
+                        "{}the entries from {} on cannot be read, so the snapshot is sent: {}",
+                        settings.logPrefix,
+                        next.low,
+                        e.getMessage());
             } else {
                 throw e;
             }

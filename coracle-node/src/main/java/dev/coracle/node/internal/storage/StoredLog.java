@@ -352,7 +352,10 @@ public final class StoredLog implements Storage {
             wakeReader.run();
         }
         if (work.temporaryFailure != null && readFailure == null) {
-            LOG.warn("entries cannot be read at present, and each tick tries again: {}", work.temporaryFailure);
+            LOG.warn(
+                    "{}entries cannot be read at present, and each tick tries again: {}",
+                    settings.logPrefix,
+                    work.temporaryFailure);
         }
         readFailure = work.temporaryFailure;
         if (readFailure != null) {

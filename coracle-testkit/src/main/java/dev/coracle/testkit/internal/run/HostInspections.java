@@ -158,7 +158,12 @@ final class HostInspections {
             }
             case 7 -> backUp(process, host);
             case 8 -> administration.backUp(group, number);
-            case 9 -> check(cluster.call(number, "RaftHost.statusAsync/0", host::statusAsync), this::checkStatus);
+            case 9 -> {
+                check(cluster.call(number, "RaftHost.statusAsync/0", host::statusAsync), this::checkStatus);
+                check(
+                        calls.make(process, "RaftHost.statusOfAll/0", Inspections.REPORT_TIMEOUT, host::statusOfAll),
+                        all -> all.forEach(this::checkStatus));
+            }
             case 10 -> checkReports(process, host, group);
             case 11 -> {
                 long id = cluster.id(random.nextInt(processes.hosts()));
@@ -206,6 +211,14 @@ final class HostInspections {
     }
 
     private void backUp(SimProcess process, RaftHost host) {
+        calls.note("RaftHost.lastBackup/0");
+        long latestMillis =
+                process.world().clock().timeMillis() + Duration.ofHours(1).toMillis();
+        host.lastBackup()
+                .ifPresent(time -> require(
+                        Invariant.OWN_INVARIANTS,
+                        time.toEpochMilli() <= latestMillis,
+                        "the last backup is in the future: " + time));
         HostClient client = random.nextBoolean() ? remote.get() : null;
         long before =
                 cluster.hostedGroups().stream().mapToLong(acknowledged).max().orElse(0);

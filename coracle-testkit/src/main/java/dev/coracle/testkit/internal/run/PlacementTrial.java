@@ -225,7 +225,14 @@ final class PlacementTrial {
                 }
                 case 6 -> {
                     if (started != null && operator.canLoseVoters(1)) {
-                        CompletableFuture<?> drained = call("drain/1", client -> client.drain(started.id()));
+                        CompletableFuture<?> drained = host % 2 == 0
+                                ? call("drain/1", client -> client.drain(started.id()))
+                                : cluster.calls()
+                                        .make(
+                                                cluster.processes().process(host),
+                                                "RaftHost.drain/1",
+                                                CALL_LIMIT,
+                                                () -> started.drain(started.id()));
                         operator.onVoterReduction(drained);
                     }
                 }
