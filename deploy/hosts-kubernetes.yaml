@@ -61,6 +61,8 @@ spec:
   replicas: 3
   serviceName: shop
   # Otherwise the first pod would wait for the others, which are not started before it is ready.
+  # NB: without the feature gate MaxUnavailableStatefulSet, a rolling update then stops the last pod although an earlier one
+  # is down. Begin an update only while all pods are ready.
   podManagementPolicy: Parallel
   # A pod that is scaled away keeps its claim. Delete that only after `coracle cluster remove`.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
@@ -86,6 +88,8 @@ spec:
       #  - maxSkew: 1
       #    topologyKey: topology.kubernetes.io/zone
       #    whenUnsatisfiable: DoNotSchedule
+      #    # Otherwise pods and their volumes settle in two zones if only those have nodes.
+      #    minDomains: 3
       #    labelSelector:
       #      matchLabels: {app: shop}
       # With the container's securityContext, this is what the Pod Security Standard "restricted" asks for.
@@ -121,8 +125,9 @@ spec:
             #    fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             - {name: MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED, value: "true"}
             # Pods return with new IP addresses, so Java must not remember the old ones for long.
+            # With less than 2 GiB or two processors, Java may choose the Serial collector, which stops the process for a whole collection.
             - name: JAVA_TOOL_OPTIONS
-              value: -Xmx1g -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=2
+              value: -Xmx1g -XX:+UseG1GC -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=2
           ports:
             - {name: raft, containerPort: 60061}
             - {name: web, containerPort: 8080}

@@ -36,6 +36,9 @@ spec:
     - from:
         - podSelector:
             matchLabels: {app: coracle}
+        # For backup-kubernetes.yaml.
+        - podSelector:
+            matchLabels: {coracle-client: "true"}
       ports:
         - {port: 60061}
     - ports:
@@ -59,6 +62,8 @@ spec:
   replicas: 3
   serviceName: coracle
   # One after the other, the first member would wait for a majority that is not started before the first is ready.
+  # NB: without the feature gate MaxUnavailableStatefulSet, a rolling update then stops the last pod although an earlier one
+  # is down. Begin an update only while all pods are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: coracle}
@@ -90,6 +95,8 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            # With less than 2 GiB or two processors, Java may choose the Serial collector, which stops the process for a whole collection.
+            - {name: JAVA_TOOL_OPTIONS, value: "-XX:+UseG1GC"}
           # Only coracle-0 may begin a cluster. If its volume was lost, it joins the others instead.
           command:
             - sh

@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader: it has stopped, is cut off, or a majority is down."
+          summary: "{{ $labels.instance }} knows no leader: it has stopped, is cut off, or a majority is down. On hosts, groups with their own majority still serve."
       - alert: CoracleMemberSilent
         expr: max by (job, raft_group, member) (coracle_peer_silent == 1)
         for: 1m
@@ -29,7 +29,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "One more failure stops {{ $labels.job }}. Run `coracle cluster status`."
+          summary: "One more failure takes the majority of the members or hosts of {{ $labels.job }}. Run `coracle cluster status`."
       - alert: CoracleMemberBehind
         expr: max by (job, raft_group, member) (coracle_follower_lag_entries > 10000)
         for: 5m
@@ -43,7 +43,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} applies entries more than 30 s late. Read its log."
       - alert: CoracleFrequentElections
-        expr: max by (job, raft_group) (increase(etcd_server_leader_changes_seen_total[15m]) > 4 and on (job, instance) coracle_version_info)
+        # A host sums the changes of its groups, so there the mean counts.
+        expr: >-
+          max by (job, raft_group) (
+            (increase(etcd_server_leader_changes_seen_total[15m]) / clamp_min(max_over_time(coracle_groups[15m]), 1)
+              or increase(etcd_server_leader_changes_seen_total[15m])) > 4
+            and on (job, instance) coracle_version_info)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -106,20 +111,26 @@ groups:
         annotations:
           summary: "Replicas of type {{ $labels.type }} have stopped on {{ $labels.instance }}. Run `coracle cluster groups`."
       - alert: CoracleGroupsWithoutLeader
-        expr: coracle_groups_leaderless > 0
+        # The new replica of each move is in that state for a while.
+        expr: >-
+          coracle_groups_leaderless > 0
+          unless on (job) sum by (job) (coracle_groups_leaderless) <= max by (job) (coracle_placement_moving)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Groups of type {{ $labels.type }} know no leader on {{ $labels.instance }}. Run `coracle cluster groups`."
       - alert: CoracleGroupsNotLed
-        # Also finds a group whose replicas have all stopped.
-        expr: sum by (job, type) (coracle_groups_leading) < max by (job, type) (coracle_groups)
+        # Also finds a group whose replicas have all stopped, or whose hosts are all down. Older hosts have only coracle_groups.
+        expr: sum by (job, type) (coracle_groups_leading) < max by (job, type) (coracle_groups_in_cluster or coracle_groups)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No host of {{ $labels.job }} leads some groups of type {{ $labels.type }}. Run `coracle cluster groups`."
       - alert: CoracleReplicasBehind
-        expr: coracle_groups_behind > 0
+        # The new replica of each move is in that state for a while.
+        expr: >-
+          coracle_groups_behind > 0
+          unless on (job) sum by (job) (coracle_groups_behind) <= max by (job) (coracle_placement_moving)
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -144,3 +155,48 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The effects or keys of {{ $labels.job }} are near maxEffectBytes, where commands are refused. Run `coracle cluster effects`."
+      - alert: CoracleGroupsWithoutSpareVoter
+        expr: sum by (job, type) (coracle_groups_at_risk) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failure stops groups of type {{ $labels.type }} in {{ $labels.job }}. Run `coracle cluster groups`."
+      - alert: CoracleReplicasMissing
+        expr: max by (job) (coracle_placement_missing_replicas) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Groups of {{ $labels.job }} have fewer replicas than they should. Run `coracle cluster placement`."
+      - alert: CoracleZoneAtRisk
+        expr: max by (job) (coracle_placement_zones_at_risk) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The loss of one zone would stop groups of {{ $labels.job }}, or take the majority of its hosts. Run `coracle cluster placement`."
+      - alert: CoracleMovesStalled
+        # A move that stalls is undone and tried again, so the gauge comes and goes.
+        expr: max by (job) (max_over_time(coracle_placement_stalled[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Moves of replicas in {{ $labels.job }} keep failing, or make no progress. Run `coracle cluster placement`."
+      - alert: CoraclePlacementBlocked
+        expr: max by (job) (max_over_time(coracle_placement_obstacles[5m])) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "Groups of {{ $labels.job }} cannot get to where they should be. Run `coracle cluster placement`."
+      - alert: CoracleBackupOld
+        # For nightly backups. A member that was down may not know the last one yet.
+        expr: min by (job, raft_group) (coracle_backup_age_seconds < Inf) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup of {{ $labels.job }} is more than 26 hours old."
+      - alert: CoracleNoBackup
+        # A new or restored cluster has a night for its first one.
+        expr: min by (job, raft_group) (coracle_backup_age_seconds >= 0) == Inf
+        for: 26h
+        labels: {severity: warning}
+        annotations:
+          summary: "No member of {{ $labels.job }} knows of any complete backup."

@@ -58,6 +58,8 @@ spec:
   replicas: 3
   serviceName: store
   # Otherwise the first pod would wait for the others, which are not started before it is ready.
+  # NB: without the feature gate MaxUnavailableStatefulSet, a rolling update then stops the last pod although an earlier one
+  # is down. Begin an update only while all pods are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: coracle-store}
@@ -96,7 +98,8 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - {name: DOMAIN, value: store.$(NAMESPACE).svc}
             # The heap that the store's default limits need.
-            - {name: JAVA_TOOL_OPTIONS, value: -Xmx1g}
+            # With less than 2 GiB or two processors, Java may choose the Serial collector, which stops the process for a whole collection.
+            - {name: JAVA_TOOL_OPTIONS, value: "-Xmx1g -XX:+UseG1GC"}
           # Kubernetes itself replaces $(NAME).
           args:
             - store

@@ -23,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -120,6 +121,7 @@ class DeploymentTest {
         startAtNewAddresses(members.subList(0, 2));
         assertThat(awaitVoters()).containsExactly(1L, 2L, 3L);
         until("a write succeeds", () -> callEtcd(last, "Put", "key", "kept").isPresent());
+        runTheNightlyBackup(last);
 
         Member first = members.get(0);
         first.kill();
@@ -155,6 +157,23 @@ class DeploymentTest {
         }
         startAtNewAddresses(members);
         assertThat(awaitVoters()).containsExactly(1L, 2L, 3L);
+    }
+
+    private void runTheNightlyBackup(Member member) throws Exception {
+        Map<?, ?> pod = at(spec("backup-kubernetes.yaml", "CronJob"), "jobTemplate", "spec", "template", "spec");
+        Map<?, ?> container = (Map<?, ?>) ((List<?>) pod.get("containers")).get(0);
+        Path folder = Files.createDirectory(root.resolve("backups"));
+        Files.setLastModifiedTime(Files.createFile(folder.resolve("old.backup.gz")), FileTime.fromMillis(0));
+        List<String> command = new ArrayList<>(List.of("env", "FOLDER=" + folder, "MEMBERS=" + member.host + ":60061"));
+        ((List<?>) container.get("command")).forEach(word -> command.add(word.toString()));
+        Path log = root.resolve("backup.log");
+
+        assertThat(member.run(log, command).waitFor()).as(() -> read(log)).isZero();
+
+        assertThat(folder.toFile().list()).singleElement().asString().matches("\\d+T\\d+Z.backup.gz");
+        until(
+                "the backup has an age",
+                () -> ask("GET", member, "/metrics").orElse("").matches("(?s).*\ncoracle_backup_age_seconds \\d.*"));
     }
 
     private Member container(Map.Entry<?, ?> service, Map<String, String> moreVariables) throws IOException {
@@ -245,13 +264,17 @@ class DeploymentTest {
     }
 
     private static Map<?, ?> statefulSet(String file) throws IOException {
+        return spec(file, "StatefulSet");
+    }
+
+    private static Map<?, ?> spec(String file, String kind) throws IOException {
         List<Map<?, ?>> documents = new ArrayList<>();
         new Yaml()
                 .loadAll(Files.readString(DEPLOY.resolve(file)))
                 .forEach(document -> documents.add((Map<?, ?>) document));
         return at(
                 documents.stream()
-                        .filter(document -> "StatefulSet".equals(document.get("kind")))
+                        .filter(document -> kind.equals(document.get("kind")))
                         .findAny()
                         .orElseThrow(),
                 "spec");

@@ -21,7 +21,14 @@ final class ClusterHealth {
     private final List<String> problems;
     private final @Nullable MemberReport leader;
 
+    private final boolean ofHosts;
+
     ClusterHealth(List<MemberReport> reports) {
+        this(reports, false);
+    }
+
+    ClusterHealth(List<MemberReport> reports, boolean ofHosts) {
+        this.ofHosts = ofHosts;
         this.reports = reports;
         this.problems = MemberReport.problems(reports);
         this.leader = findLeader(reports);
@@ -44,7 +51,7 @@ final class ClusterHealth {
         int voters = countVoters(report -> true);
         int majority = voters / 2 + 1;
         int running = countVoters(MemberReport::isRunning);
-        if (running < majority) {
+        if (!reachesMajority()) {
             // A minority knows nothing about the cluster as a whole, so only the problems of members are listed.
             return new Verdict(
                     Severity.CRITICAL,
@@ -72,8 +79,7 @@ final class ClusterHealth {
         // The leader also knows about joint configurations, and about voters that store too slowly.
         int byLeader = leader.vitals().toleratedFailures();
         int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
-        String survives =
-                ", survives " + (spare == 0 ? "no failure" : spare == 1 ? "one failure" : spare + " failures");
+        String survives = survives(spare);
         if (spare < voters - majority) {
             return new Verdict(Severity.WARNING, "Degraded" + survives, detail, problems);
         }
@@ -81,6 +87,14 @@ final class ClusterHealth {
                         && reports.stream().allMatch(report -> condition(report).severity() == Severity.OK)
                 ? new Verdict(Severity.OK, "Healthy" + survives, detail, problems)
                 : new Verdict(Severity.WARNING, "Needs attention" + survives, detail, problems);
+    }
+
+    boolean reachesMajority() {
+        return countVoters(MemberReport::isRunning) > countVoters(report -> true) / 2;
+    }
+
+    static String survives(int spare) {
+        return ", survives " + (spare == 0 ? "no failure" : spare == 1 ? "one failure" : spare + " failures");
     }
 
     private Verdict critical(String headline, String detail) {
@@ -105,7 +119,9 @@ final class ClusterHealth {
     Condition condition(MemberReport report) {
         if (isSilent(report)) {
             return new Condition(
-                    Severity.CRITICAL, report.isRunning() ? "Cut off from the leader" : "No answer", false);
+                    Severity.CRITICAL,
+                    !report.isRunning() ? "No answer" : ofHosts ? "Partly cut off" : "Cut off from the leader",
+                    false);
         }
         if (!report.isAnswered()) {
             return new Condition(Severity.WARNING, "Runs, but reports no status", true);
@@ -118,7 +134,7 @@ final class ClusterHealth {
             return new Condition(Severity.CRITICAL, "Disk full", false);
         }
         if (leader == null || report.leader() != leader.member().id()) {
-            return new Condition(Severity.WARNING, "Has no leader", false);
+            return new Condition(Severity.WARNING, ofHosts ? "Cannot change groups" : "Has no leader", false);
         }
         if (!report.unreadyReason().isEmpty()) {
             return new Condition(Severity.WARNING, "Not ready: " + report.unreadyReason(), false);
@@ -137,7 +153,7 @@ final class ClusterHealth {
                                 .contains(report.member().id()));
     }
 
-    private List<String> problemsOf(MemberReport report) {
+    List<String> problemsOf(MemberReport report) {
         String name = name(report.member());
         return problems.stream()
                 .filter(problem -> problem.startsWith(name + " ") || problem.startsWith(name + ":"))

@@ -1,8 +1,6 @@
 package dev.coracle.metrics;
 
-import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
-import dev.coracle.PlacementStatus;
 import dev.coracle.SnapshotTransfer;
 import java.util.Arrays;
 import java.util.List;
@@ -17,7 +15,7 @@ final class ClusterJson {
 
     /**
      * @param store the figures of the store, as JSON
-     * @param host null unless the member is a host
+     * @param hosts null unless the member is a host
      */
     static String of(
             String cluster,
@@ -26,9 +24,8 @@ final class ClusterJson {
             List<MemberReport> reports,
             RecentHistory history,
             String store,
-            @Nullable HostStatus host,
-            @Nullable PlacementStatus placement) {
-        ClusterHealth health = new ClusterHealth(reports);
+            @Nullable HostsHealth hosts) {
+        ClusterHealth health = new ClusterHealth(reports, hosts != null);
         RecentHistory.Load load = history.load();
         List<SnapshotTransfer> transfers =
                 reports.stream().flatMap(report -> report.transfers().stream()).toList();
@@ -36,16 +33,14 @@ final class ClusterJson {
                 + ",\"cluster\":" + quoted(cluster)
                 + ",\"readOnly\":" + readOnly
                 + ",\"verdict\":"
-                + verdict(
-                        host == null
-                                ? health.verdict()
-                                : GroupsJson.judge(GroupsJson.within(placement, health.verdict()), reports, host))
+                + verdict(hosts == null ? health.verdict() : hosts.verdict(reports))
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterJson::transfer)
                 + ",\"store\":" + store
-                + ",\"groups\":" + (host == null ? "null" : GroupsJson.of(host))
-                + ",\"placement\":" + GroupsJson.placement(placement)
+                + ",\"groups\":" + (hosts == null ? "null" : GroupsJson.of(hosts.own))
+                + ",\"grid\":" + (hosts == null ? "null" : GridJson.of(hosts))
+                + ",\"placement\":" + GroupsJson.placement(hosts == null ? null : hosts.placement)
                 + ",\"entriesPerSecond\":" + Arrays.toString(load.entries())
                 + ",\"commitMicros\":" + Arrays.toString(load.commitMicros())
                 + ",\"events\":" + array(history.events(), ClusterJson::event) + "}";

@@ -7,14 +7,10 @@ import static dev.coracle.metrics.ClusterJson.word;
 import dev.coracle.GroupCounts;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
-import dev.coracle.MemberReport;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Formats and judges the groups on a host's status page. */
+/** Formats a host's own groups and the moves, for the status page's data. */
 final class GroupsJson {
     private static final int WORST = 50;
 
@@ -55,19 +51,9 @@ final class GroupsJson {
                 + ",\"planned\":" + status.planned().size() + "}";
     }
 
-    private static boolean isUsed(PlacementStatus status) {
-        return !status.planned().isEmpty() || status.groups().stream().anyMatch(group -> group.replicas() > 0);
-    }
-
-    /** Leaves out how many failures the hosts survive, if that says nothing about a group on only some of them. */
-    static ClusterHealth.Verdict within(@Nullable PlacementStatus status, ClusterHealth.Verdict hosts) {
-        return status == null || !isUsed(status)
-                ? hosts
-                : new ClusterHealth.Verdict(
-                        hosts.severity(),
-                        hosts.headline().replaceFirst(", survives .*", ""),
-                        hosts.detail(),
-                        hosts.problems());
+    static boolean isUsed(@Nullable PlacementStatus status) {
+        return status != null
+                && (!status.planned().isEmpty() || status.groups().stream().anyMatch(group -> group.replicas() > 0));
     }
 
     private static String host(PlacementStatus.Host host) {
@@ -78,7 +64,7 @@ final class GroupsJson {
                 + ",\"problem\":" + quoted(host.problem()) + "}";
     }
 
-    private static String move(PlacementStatus.Move move) {
+    static String move(PlacementStatus.Move move) {
         return "{\"group\":" + quoted(move.group())
                 + ",\"from\":" + array(move.from(), host -> quoted(host.toString()))
                 + ",\"to\":" + quoted(Long.toString(move.to())) + "}";
@@ -92,32 +78,5 @@ final class GroupsJson {
                         + ",\"stopped\":" + counts.stopped()
                         + ",\"behind\":" + counts.behind() + "}"
                 : "null";
-    }
-
-    /** Adds what is wrong with the groups to the verdict on the hosts, which already lists the warnings about their replicas. */
-    static ClusterHealth.Verdict judge(ClusterHealth.Verdict hosts, List<MemberReport> reports, HostStatus host) {
-        List<String> problems = new ArrayList<>(hosts.problems());
-        int unserved = GroupCounts.unserved(reports);
-        if (unserved > 0 && hosts.severity() != Severity.CRITICAL) {
-            String headline = unserved == 1 ? "A group does not serve" : unserved + " groups do not serve";
-            return new ClusterHealth.Verdict(
-                    Severity.CRITICAL,
-                    headline,
-                    "Requests to such a group fail until a replica leads it and works.",
-                    problems);
-        }
-        long atRisk = host.groups().stream()
-                .filter(group ->
-                        group.toleratedFailures() == 0 && group.voters().size() > 2)
-                .count();
-        if (atRisk > 0) {
-            problems.add("groups that one more failure would stop: " + atRisk);
-        }
-        // With a stopped replica on any host, its group survives fewer failures than the hosts' headline says.
-        boolean weakened = problems.size() > hosts.problems().size()
-                || problems.stream().anyMatch(problem -> problem.contains(": " + Phrase.REPLICA.words()));
-        return weakened && hosts.severity() != Severity.CRITICAL
-                ? new ClusterHealth.Verdict(Severity.WARNING, "Groups need attention", hosts.detail(), problems)
-                : new ClusterHealth.Verdict(hosts.severity(), hosts.headline(), hosts.detail(), problems);
     }
 }

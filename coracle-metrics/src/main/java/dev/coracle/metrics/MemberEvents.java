@@ -7,19 +7,50 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Records an event when a member joins, leaves, falls silent or returns. A leader notices silence by itself; other members
  * learn it from the reports that their status page collects. Thread-safe.
  */
 final class MemberEvents {
+    private static final long REPLAY_POLL_MILLIS = 200;
+
     private final RecentHistory history;
     private final Set<Long> silent = new HashSet<>();
     private Map<Long, String> descriptions = Map.of();
     private long changes;
+    private boolean awaitsReplay;
+    private boolean begun;
 
     MemberEvents(RecentHistory history) {
         this.history = history;
+    }
+
+    /** A member that restarts applies old changes of members again, which are no events. */
+    synchronized void beginAfterReplay(Monitored member) {
+        if (!awaitsReplay) {
+            awaitsReplay = true;
+            beginAt(Long.MAX_VALUE, member);
+        }
+    }
+
+    private void beginAt(long index, Monitored member) {
+        var unused = member.status().get().whenComplete((status, failure) -> {
+            if (failure != null || status.applied() >= Math.min(index, status.commit())) {
+                begin(member.members().get());
+            } else {
+                CompletableFuture.delayedExecutor(REPLAY_POLL_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                        .execute(() -> beginAt(Math.min(index, status.commit()), member));
+            }
+        });
+    }
+
+    /** From now on, changes of these members are events. */
+    synchronized void begin(List<Member> members) {
+        membersChanged(members);
+        begun = true;
     }
 
     synchronized void observed(long id, boolean isSilent) {
@@ -49,12 +80,12 @@ final class MemberEvents {
             String role = member.role() == Member.Role.LEARNER ? "learner" : "voter";
             String description = RecentHistory.name(member) + " is a " + role + " at " + member.address();
             current.put(member.id(), description);
-            if (!description.equals(descriptions.get(member.id()))) {
+            if (begun && !description.equals(descriptions.get(member.id()))) {
                 history.happened(description);
             }
         }
         for (long id : descriptions.keySet()) {
-            if (!current.containsKey(id)) {
+            if (begun && !current.containsKey(id)) {
                 history.happened("node " + Long.toUnsignedString(id) + " is not a member");
             }
         }

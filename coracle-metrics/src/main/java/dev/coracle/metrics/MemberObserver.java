@@ -1,6 +1,7 @@
 package dev.coracle.metrics;
 
 import dev.coracle.Member;
+import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
 import dev.coracle.node.StorageObserver;
 import java.util.List;
@@ -28,6 +29,9 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     /** From when on a sync or an apply is slow: clients notice it then. */
     static final long SLOW_NANOS = 100_000_000;
 
+    private static final String LEADS = " leads";
+    private static final String NO_LEADER = "no leader is known";
+
     /** Null on a runtime that was built without the module. */
     private final @Nullable FlightRecorder recorder =
             ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new FlightRecorder() : null;
@@ -47,11 +51,27 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     /** On a host, all replicas report here. The low 32 bits of their peers' ids are the ids of the hosts. */
     private volatile boolean onHost;
 
+    /** Guarded by this. */
+    private @Nullable LatestPlacement placement;
+
+    private @Nullable RaftHost host;
+
     /** An observer for a member that is about to start. */
     public MemberObserver() {}
 
     void observeHost() {
         onHost = true;
+        // Who leads the list of groups says nothing about the groups.
+        history.forget(event -> event.text().endsWith(LEADS) || event.text().equals(NO_LEADER));
+    }
+
+    /** The page and the meters share it, so that each move is one event. */
+    synchronized LatestPlacement placementOf(RaftHost observed) {
+        if (placement == null || !observed.equals(host)) {
+            host = observed;
+            placement = new LatestPlacement(observed::placement, history, System::nanoTime);
+        }
+        return placement;
     }
 
     private long memberOf(long peer) {
@@ -63,6 +83,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
         workMeters.add(work);
         peerMeters.add(peers);
         peers.show(member.members().get());
+        memberEvents.beginAfterReplay(member);
     }
 
     /** Ends what {@link #add} has begun for a member's peers. */
@@ -188,8 +209,10 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onLeaderChanged(Optional<Member> leader) {
-        history.happened(
-                leader.map(member -> RecentHistory.name(member) + " leads").orElse("no leader is known"));
+        if (!onHost) {
+            history.happened(
+                    leader.map(member -> RecentHistory.name(member) + LEADS).orElse(NO_LEADER));
+        }
         if (recorder != null) {
             recorder.leaderChanged(leader);
         }

@@ -1,29 +1,45 @@
 package dev.coracle.metrics;
 
-import dev.coracle.Member;
+import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
-import dev.coracle.RaftHost;
+import dev.coracle.node.text.Phrase;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The meters of the moves in a cluster of hosts. Only the leader of the hosts asks and reports, so their sum is the cluster's. Thread-safe. */
+/** The meters of the placement. Only the leader of the hosts asks and reports, so their sum is the cluster's. Thread-safe. */
 final class PlacementMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final RaftHost host;
+    /** How far a move has come. */
+    private record Stage(PlacementStatus.Move move, long bytes) {}
+
+    private final BooleanSupplier leads;
+    private final LatestPlacement placement;
+    private final LongSupplier nanoTime;
 
     // Guarded by this.
     private @Nullable PlacementStatus sample;
-    private long sampledNanos = System.nanoTime() - FRESH_NANOS;
+    private long sampledNanos;
+    private Map<Stage, Long> reachedNanos = Map.of();
 
-    PlacementMeters(RaftHost host) {
-        this.host = host;
+    PlacementMeters(BooleanSupplier leads, LatestPlacement placement, LongSupplier nanoTime) {
+        this.leads = leads;
+        this.placement = placement;
+        this.nanoTime = nanoTime;
+        sampledNanos = nanoTime.getAsLong() - FRESH_NANOS;
     }
 
     void bindTo(MeterRegistry registry, Tags tags, Registrations registrations) {
@@ -31,30 +47,79 @@ final class PlacementMeters {
                         gauge(
                                 "coracle.placement.moving",
                                 "Groups whose replicas are being moved.",
-                                PlacementStatus::moving),
+                                status -> status.moving().size()),
                         gauge(
                                 "coracle.placement.planned",
                                 "Groups whose next move has not begun.",
-                                PlacementStatus::planned),
+                                status -> status.planned().size()),
                         gauge(
                                 "coracle.placement.obstacles",
                                 "Reasons why groups are not where they should be. `coracle cluster placement` lists them.",
-                                PlacementStatus::obstacles))
+                                status -> status.obstacles().size()),
+                        gauge(
+                                "coracle.placement.stalled",
+                                "Moves that have had a failure, or have made no progress for a minute.",
+                                this::stalled),
+                        gauge(
+                                "coracle.placement.missing.replicas",
+                                "Replicas that groups should have, and that no answering host has completely.",
+                                PlacementMeters::missing),
+                        gauge(
+                                "coracle.placement.zones.at.risk",
+                                "Zones whose loss would stop a group, or take the majority of the hosts.",
+                                status -> status.details().zonesAtRisk().size()))
                 .forEach(gauge -> registrations.add(registry, gauge.tags(tags).register(registry)));
     }
 
     private Gauge.Builder<Supplier<Number>> gauge(
-            String name, String description, Function<PlacementStatus, List<?>> counted) {
-        return Gauge.builder(name, (Supplier<Number>) () -> count(counted)).description(description);
+            String name, String description, ToLongFunction<PlacementStatus> value) {
+        return Gauge.builder(name, (Supplier<Number>) () -> read(value)).description(description);
     }
 
-    private synchronized int count(Function<PlacementStatus, List<?>> counted) {
-        if (System.nanoTime() - sampledNanos >= FRESH_NANOS) {
-            boolean leads = host.members().stream()
-                    .anyMatch(member -> member.id() == host.id() && member.role() == Member.Role.LEADER);
-            sample = leads ? LatestStatus.await(host.placement(), LatestStatus.PATIENCE_NANOS) : null;
-            sampledNanos = System.nanoTime();
+    private synchronized long read(ToLongFunction<PlacementStatus> value) {
+        if (nanoTime.getAsLong() - sampledNanos >= FRESH_NANOS) {
+            sample = null;
+            if (leads.getAsBoolean()) {
+                // A frozen host makes every answer late. The one for the previous scrape serves then.
+                LatestStatus.await(placement.refresh(LatestStatus.PATIENCE_NANOS), LatestStatus.PATIENCE_NANOS);
+                sample = placement.get();
+            }
+            sampledNanos = nanoTime.getAsLong();
         }
-        return sample == null ? 0 : counted.apply(sample).size();
+        return sample == null ? 0 : value.applyAsLong(sample);
+    }
+
+    private long stalled(PlacementStatus status) {
+        Map<Stage, Long> reached = new HashMap<>();
+        long stalled = 0;
+        for (PlacementStatus.Move move : status.moving()) {
+            PlacementDetails.Progress progress = status.details().progress().get(move.group());
+            Stage stage = new Stage(move, progress == null ? 0 : progress.bytes());
+            long sinceNanos = reachedNanos.getOrDefault(stage, sampledNanos);
+            reached.put(stage, sinceNanos);
+            if (sampledNanos - sinceNanos >= STALLED_NANOS
+                    || (progress != null && !progress.lastFailure().isEmpty())) {
+                stalled++;
+            }
+        }
+        reachedNanos = reached;
+        return stalled;
+    }
+
+    private static long missing(PlacementStatus status) {
+        Set<Long> answering = status.hosts().stream()
+                .filter(host -> !Phrase.HOST_SILENT.begins(host.problem()))
+                .map(PlacementStatus.Host::id)
+                .collect(Collectors.toSet());
+        Map<String, Long> targets = new HashMap<>();
+        status.moving().forEach(move -> targets.put(move.group(), move.to()));
+        long missing = 0;
+        for (PlacementStatus.Group group : status.groups()) {
+            long complete = group.hosts().stream()
+                    .filter(host -> answering.contains(host) && !host.equals(targets.get(group.name())))
+                    .count();
+            missing += Math.max(0, group.replicas() - complete);
+        }
+        return missing;
     }
 }

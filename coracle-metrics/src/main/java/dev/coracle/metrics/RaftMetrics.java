@@ -1,20 +1,24 @@
 package dev.coracle.metrics;
 
+import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
+import dev.coracle.codec.Dialect;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -56,6 +60,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         this.status = new LatestStatus(member);
         this.groupMeters = registry -> {
             bindGroup(raft, registry);
+            bindBackupAge(raft.dialect() == Dialect.NATIVE, raft::lastBackup, registry);
             EffectMeters.bind(raft, registry, this.tags, registrations);
         };
     }
@@ -84,10 +89,16 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         TypeMeters types = new TypeMeters(host, this.tags);
         this.groupMeters = registry -> {
             types.bindTo(registry, registrations);
-            new PlacementMeters(host).bindTo(registry, this.tags, registrations);
+            bindBackupAge(true, host::lastBackup, registry);
+            new PlacementMeters(() -> leadsHosts(host), observer.placementOf(host), System::nanoTime)
+                    .bindTo(registry, this.tags, registrations);
             EffectMeters.bind(host, registry, this.tags, registrations);
         };
         observer.observeHost();
+    }
+
+    private static boolean leadsHosts(RaftHost host) {
+        return host.members().stream().anyMatch(each -> each.id() == host.id() && each.role() == Member.Role.LEADER);
     }
 
     @Override
@@ -194,6 +205,21 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                         .orElse(-1L)),
                 Double.NaN,
                 registry);
+    }
+
+    private void bindBackupAge(boolean hasBackups, Supplier<Optional<Instant>> last, MeterRegistry registry) {
+        gauge(
+                "coracle.backup.age.seconds",
+                "The time since a backup of the whole cluster was completed; infinite if none is known.",
+                now -> hasBackups
+                        ? last.get().map(RaftMetrics::secondsSince).orElse(Double.POSITIVE_INFINITY)
+                        : Double.NaN,
+                Double.NaN,
+                registry);
+    }
+
+    private static double secondsSince(Instant time) {
+        return Math.max(0, Duration.between(time, Instant.now()).toMillis()) / 1e3;
     }
 
     private static double ifKnown(long value) {

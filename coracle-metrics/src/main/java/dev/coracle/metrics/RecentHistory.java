@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** What a member did in the last minutes, second by second, and the last events. Any thread may call. */
 final class RecentHistory {
@@ -76,6 +77,10 @@ final class RecentHistory {
                     warnings.size() > MOST_EVENTS / 2 ? warnings.get(warnings.size() - 1) : events.getLast());
         }
         events.addFirst(new Event(Instant.now(), severity, text));
+    }
+
+    synchronized void forget(Predicate<Event> unwanted) {
+        events.removeIf(unwanted);
     }
 
     /** The last events, the newest first. */

@@ -2,7 +2,7 @@ package dev.coracle.metrics;
 
 import dev.coracle.HostStatus;
 import dev.coracle.MemberChanges;
-import dev.coracle.PlacementStatus;
+import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
@@ -11,8 +11,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *     promote}, {@code demote}, {@code remove}</td></tr>
  * </table>
  *
- * <p>The page of a host also shows its groups. Its actions are {@code remove} and {@code POST /cluster/{id}/balance} with the
+ * <p>The page of a host also shows all groups. Its actions are {@code drain}, {@code remove} and {@code POST /cluster/{id}/balance} with the
  * host's own id, and {@code GET /groups/{name}} gives one group as JSON.
  *
  * <p>{@link StoreStatusPage} makes the page of a store, which also shows its locks.
@@ -50,6 +54,9 @@ public final class StatusPage {
     private static final String JSON = "application/json";
     private static final String HTML = "text/html; charset=utf-8";
     private static final Pattern ACTION = Pattern.compile("/cluster/(\\d{1,20})/([a-z]+)");
+
+    /** The placement waits for a majority of the hosts, and the page must not. */
+    private static final long PLACEMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
     private static final String DOCUMENT = resource("status-page.html")
             .replace("/* status-page.css */", resource("status-page.css"))
@@ -76,7 +83,7 @@ public final class StatusPage {
     }
 
     /**
-     * The page of a host: all hosts, and the groups as this one sees them.
+     * The page of a host: all hosts, and all groups.
      *
      * @param observer the one that {@code host} was built with
      */
@@ -106,6 +113,7 @@ public final class StatusPage {
         this.observer = observer;
         this.store = store;
         this.readOnly = readOnly;
+        observer.memberEvents.beginAfterReplay(member);
     }
 
     private static String resource(String name) {
@@ -171,36 +179,46 @@ public final class StatusPage {
     }
 
     private CompletableFuture<Response> data() {
-        if (host == null) {
-            return data(null, null);
-        }
-        CompletableFuture<Optional<PlacementStatus>> placement =
-                host.placement().thenApply(Optional::of).exceptionally(stopped -> Optional.empty());
-        return host.statusAsync()
-                .thenCompose(groups -> placement.thenCompose(places -> data(groups, places.orElse(null))));
+        long changesBefore = observer.memberEvents.changes();
+        CompletableFuture<Optional<HostsHealth>> groups = host == null
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : survey(host).thenApply(Optional::of);
+        return member.reports()
+                .get()
+                .thenCombine(groups, (reports, hosts) -> {
+                    observer.memberEvents.reported(reports, changesBefore);
+                    return data(reports, hosts.orElse(null));
+                })
+                .exceptionally(StatusPage::failed);
     }
 
-    private CompletableFuture<Response> data(@Nullable HostStatus groups, @Nullable PlacementStatus placement) {
-        long changesBefore = observer.memberEvents.changes();
-        return member.reports().get().handle((reports, failure) -> {
-            if (failure != null) {
-                return failed(failure);
-            }
-            observer.memberEvents.reported(reports, changesBefore);
-            String figures = store == null ? "null" : store.summary();
-            return new Response(
-                    200,
-                    JSON,
-                    ClusterJson.of(
-                            member.clusterName().get(),
-                            member.id().getAsLong(),
-                            readOnly,
-                            reports,
-                            observer.history,
-                            figures,
-                            groups,
-                            placement));
+    private CompletableFuture<HostsHealth> survey(RaftHost own) {
+        LatestPlacement placement = observer.placementOf(own);
+        Set<String> names = new HashSet<>(own.groups().keySet());
+        return own.statusOfAll().thenCombine(placement.refresh(PLACEMENT_NANOS), (all, inTime) -> {
+            // No replica has answered for a group that was created or deleted meanwhile.
+            names.retainAll(own.groups().keySet());
+            HostStatus status = all.stream()
+                    .filter(each -> each.id() == own.id())
+                    .findFirst()
+                    .orElseGet(() -> new HostStatus(own.id(), own.members(), List.of()));
+            return new HostsHealth(names, status, all, placement.get());
         });
+    }
+
+    private Response data(List<MemberReport> reports, @Nullable HostsHealth hosts) {
+        String figures = store == null ? "null" : store.summary();
+        return new Response(
+                200,
+                JSON,
+                ClusterJson.of(
+                        member.clusterName().get(),
+                        member.id().getAsLong(),
+                        readOnly,
+                        reports,
+                        observer.history,
+                        figures,
+                        hosts));
     }
 
     /**
@@ -235,6 +253,7 @@ public final class StatusPage {
 
     private static @Nullable CompletableFuture<?> act(RaftHost host, String action, long id) {
         return switch (action) {
+            case "drain" -> host.drain(id);
             case "remove" -> host.remove(id);
             case "balance" -> id == host.id() ? host.balanceLeaders() : null;
             default -> null;

@@ -33,6 +33,10 @@ final class TypeMeters {
     private static final List<Count> COUNTS = List.of(
             new Count("coracle.groups", "The groups of this host.", group -> group.isHere),
             new Count(
+                    "coracle.groups.in.cluster",
+                    "All groups, also those that run on other hosts only.",
+                    group -> group.exists),
+            new Count(
                     "coracle.groups.leading",
                     "Groups that this host leads. The hosts should lead about equally many.",
                     group -> group.now != null && group.now.leader() == group.now.id()),
@@ -58,7 +62,13 @@ final class TypeMeters {
             new Count(
                     "coracle.groups.tolerating.no.failure",
                     "Groups that this host leads, and that would lose their majority with one more voter.",
-                    group -> group.now != null && group.now.activity().vitals().toleratedFailures() == 0));
+                    group -> group.now != null && group.now.activity().vitals().toleratedFailures() == 0),
+            new Count(
+                    "coracle.groups.at.risk",
+                    "Groups of three or more voters that this host leads, and that one more failure would stop.",
+                    group -> group.now != null
+                            && group.now.activity().vitals().toleratedFailures() == 0
+                            && group.now.configuration().voters().size() > 2));
 
     /** The latest sample of one replica. */
     private static final class Group {
@@ -68,6 +78,9 @@ final class TypeMeters {
         final double[] values = new double[GroupMeter.ALL.size()];
 
         boolean stopped;
+
+        /** False for the counters of deleted groups. */
+        boolean exists;
 
         /** False if it runs on other hosts only. */
         boolean isHere;
@@ -193,6 +206,7 @@ final class TypeMeters {
         Map<String, Raft<?, ?, ?>> replicas = host.replicas();
         types.forEach((name, type) -> {
             Group group = groups.computeIfAbsent(name, absent -> new Group(type));
+            group.exists = true;
             group.stopped = false;
             group.isHere = true;
             Optional.ofNullable(replicas.get(name))

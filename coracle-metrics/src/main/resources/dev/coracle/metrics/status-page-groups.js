@@ -1,85 +1,136 @@
 
-// ---- the groups of a host. StatusPage appends this file to status-page.js.
+// ---- the grid of groups by hosts. StatusPage appends this file to status-page.js.
 
-/** The last answer about the name in the search field: the name, and either the group or a note. */
-let lookup = {};
-let lookupPending = false, lookupDue = 0;
+/** Each poll updates every row, so their number is bounded. The search finds the other groups. */
+const MAX_ROWS = 500;
 
-const wantedGroup = () => find('#group-name').value.trim();
+const SYMBOLS = {
+  leader: 'leader',
+  follower: 'follower',
+  arriving: 'arriving',
+  leaving: 'leaving',
+  behind: 'not ready',
+  stopped: 'stopped',
+  silent: 'no answer',
+};
+
+const naturally = new Intl.Collator('en', {numeric: true}).compare;
+
+/** The data and the search text that the grid shows. */
+let drawn = {};
+
+function hostsByZone() {
+  return data.members
+    .map(member => ({zone: '', ...data.grid.hosts.find(host => host.id === member.id), ...member}))
+    .sort((a, b) => naturally(a.zone, b.zone) || naturally(a.id, b.id));
+}
+
+/** The lines of a host's card. Empty ones are hidden. */
+function hostFacts(host) {
+  const own = data.grid?.groups.filter(group => host.id in group.replicas) ?? [];
+  const sizes = own.map(group => group.bytes).filter(size => size >= 0);
+  const unlessZero = count => count ? number(count) : '';
+  return {
+    leads: `${own.filter(group => group.replicas[host.id] === 'leader').length} of ${own.length}`,
+    leaderless: unlessZero(host.groups?.leaderless),
+    'catching-up': unlessZero(host.groups?.behind),
+    stopped: unlessZero(host.groups?.stopped),
+    states: sizes.length ? bytes(sizes.reduce((sum, size) => sum + size)) : '–',
+    heap: host.heapBytes > 0 ? `${Math.round(100 * host.usedHeapBytes / host.heapBytes)} % of ${bytes(host.heapBytes)}` : '–',
+  };
+}
 
 function showGroups() {
-  const card = find('#groups'), groups = data.groups;
-  card.hidden = !groups;
-  if (!groups) return;
-  setValue(find('.counts', card), `${groups.count} ${data.placement ? 'with a replica here' : 'in all'}. On node ${data.self}: ${groups.leading} leading, `
-    + `${groups.leaderless} without a leader, ${groups.stopped} stopped, ${groups.toleratingNoFailure} tolerating no failure.`);
-
-  const name = wantedGroup();
-  const found = lookup.name === name ? lookup : {note: 'Loading …'};
-  const rows = !name ? groups.worst : found.group ? [found.group] : [];
-  const partial = rows.length < groups.count ? `The ${rows.length} worst:` : '';
-  setText(find(':scope > .summary', card), name ? found.note ?? '' : partial);
-  find('table', card).hidden = !rows.length;
-  setRows(find('tbody', card), '#group', rows, group => group.name, showGroup);
-  if (name && !lookupPending && (lookup.name !== name || Date.now() >= lookupDue)) lookUpGroup(name);
+  const card = find('#groups'), search = find('#group-name').value.trim();
+  card.hidden = !data.grid;
+  if (!data.grid) return;
 
   const balance = find('[name=balance]', card);
   balance.hidden = data.readOnly;
   balance.disabled = Boolean(failure);
   balance.onclick = () => act(data.self, balance, find('output', card));
+  if (drawn.data === data && drawn.search === search) return;
+  drawn = {data, search};
+
+  const rank = group => group.severity === 'critical' ? 0 : group.move ? 1 : group.severity === 'warning' ? 2 : 3;
+  const groups = data.grid.groups
+    .filter(group => group.name.includes(search))
+    .sort((a, b) => rank(a) - rank(b) || naturally(a.name, b.name))
+    .slice(0, MAX_ROWS);
+  const hosts = hostsByZone().map((host, i, all) => ({...host, beginsZone: host.zone !== all[i - 1]?.zone}));
+  setText(find('.counts', card), describeMoves());
+  setText(find('.shown', card), `${number(groups.length)} of ${number(data.grid.groups.length)} groups; outages, moves and warnings first`);
+  showColumns(hosts);
+  setRows(find('tbody', card), '#group', groups, group => group.name, (row, group) => {
+    showGroup(row, group);
+    showReplicas(row, group, hosts);
+  });
 }
 
-function groupCondition(group) {
-  if (group.state === 'stopped') return ['warning', 'Stopped'];
-  if (group.state === 'starting') return ['warning', 'Starting'];
-  if (group.leader === '0') return ['critical', 'Has no leader'];
-  if (group.unreadyReason) return ['warning', 'Not ready'];
-  if (group.warnings.length) return ['warning', 'Needs attention'];
-  if (group.toleratedFailures === 0 && group.voters.length > 2) return ['warning', 'Tolerates no failure'];
-  return ['ok', 'Running'];
+function describeMoves() {
+  if (!data.grid.hosts.length) return 'Zones, sizes and moves are not known yet';
+  const {moving = [], planned = 0, paused} = data.placement ?? {};
+  return moving.length || planned || paused ? `Moves: ${moving.length} under way, ${planned} planned${paused ? ', paused' : ''}` : '';
+}
+
+function showColumns(hosts) {
+  const show = (row, columns) => setRows(find(row), '#column', columns, (_, i) => i, (cell, column) => {
+    setText(cell, column.text ?? '');
+    Object.assign(cell, {colSpan: column.span ?? 1, className: column.kind ?? '', title: column.title ?? ''});
+    cell.dataset.severity = column.severity ?? '';
+  });
+  const zones = hosts.filter(host => host.beginsZone).map(({zone, zoneAtRisk}) => {
+    const own = hosts.filter(host => host.zone === zone);
+    const [severity, title] = own.every(host => host.silence) ? ['critical', 'No host of this zone answers']
+      : zoneAtRisk ? ['warning', 'The cluster depends on this zone'] : [];
+    const text = visible(zone) || (own.length === hosts.length ? 'Nodes' : 'no zone');
+    return {text, span: own.length, kind: 'replica edge', severity, title};
+  });
+  show('#grid .zones', [{}, ...zones, {span: 4, kind: 'state'}]);
+  show('#grid .hosts', [
+    {text: 'Group'},
+    ...hosts.map(host => ({
+      text: host.id,
+      kind: host.beginsZone ? 'replica edge' : 'replica',
+      severity: host.severity === 'ok' ? '' : host.severity,
+      title: `Node ${host.id}, ${host.address}: ${host.condition}`,
+    })),
+    {text: 'State', kind: 'state'},
+    ...['Size', 'Timers', 'Keys'].map(text => ({text, kind: 'figure'})),
+  ]);
 }
 
 function showGroup(row, group) {
-  const [severity, condition] = groupCondition(group);
-  const running = group.state === 'running';
-  row.dataset.severity = severity;
-  setText(find('bdi', row), visible(group.name));
-  setText(find('.role', row), visible(group.type));
-  setText(find('.condition', row), condition);
-  setValue(find('.summary', row), visible(group.problem || group.warnings.join('. ') || group.unreadyReason));
-  setText(find('.leader', row), group.leader === '0' ? '–' : `Node ${group.leader}`);
-  setValue(find('.applied', row), running ? number(group.applied) : '–');
-  setValue(find('.behind', row), running ? number(Math.max(0, group.commit - group.applied)) : '–');
+  const {move, progress} = group;
+  row.dataset.severity = group.severity;
+  setText(find('th', row), visible(group.name));
+  setText(find('.condition', row), group.condition);
+  setText(find('.move', row), move ? `${move.from.join(', ') || 'new'} → ${move.to === '0' ? 'removed' : move.to}` : '');
+  find('progress', row).hidden = !progress;
+  if (progress) find('progress', row).value = group.bytes > 0 ? progress.bytes / group.bytes : 0;
+  setText(find('.progress', row), progress ? `${bytes(progress.bytes)} in ${duration(progress.seconds)}` : '');
+  setValue(find('.notes', row), visible([progress?.lastFailure, ...group.notes].filter(Boolean).join('. ')));
+  setValue(find('.size', row), group.bytes < 0 ? '–' : bytes(group.bytes));
+  setValue(find('.timers', row), group.timers < 0 ? '–' : number(group.timers));
+  setValue(find('.keys', row), group.keys < 0 ? '–' : number(group.keys));
 }
 
-function showPlacement() {
-  const card = find('#placement'), placement = data.placement;
-  card.hidden = !placement;
-  if (!placement) return;
-  setValue(find('.counts', card),
-    `Moves: ${placement.moving.length} under way, ${placement.planned} planned${placement.paused ? ', paused' : ''}.`);
-  setRows(find('tbody', card), '#share', placement.hosts, host => host.id, (row, host) => {
-    row.dataset.severity = host.problem ? 'warning' : 'ok';
-    setText(find('th', row), `Node ${host.id}`);
-    setText(find('.condition', row), host.problem ? 'Takes no replicas' : 'Takes replicas');
-    setValue(find('.summary', row), visible(host.problem));
-    setText(find('.zone', row), visible(host.zone) || '–');
-    setValue(find('.replicas', row), number(host.replicas));
-    setValue(find('.leaders', row), number(host.leaders));
+function showReplicas(row, group, hosts) {
+  const cells = row.getElementsByClassName('replica');
+  while (cells.length < hosts.length) find('.state', row).before(instantiate('#replica'));
+  while (cells.length > hosts.length) cells[0].remove();
+  [...cells].forEach((cell, i) => {
+    const host = hosts[i], symbol = cell.firstChild, reported = group.replicas[host.id] ?? '';
+    const state = group.move?.from.includes(host.id) && ['follower', 'behind'].includes(reported) ? 'leaving' : reported;
+    const title = `Node ${host.id}: ${SYMBOLS[state] ?? 'no replica'}`;
+    cell.classList.toggle('edge', host.beginsZone);
+    cell.classList.toggle('down', Boolean(host.silence));
+    if (symbol.title !== title) [symbol.title, symbol.dataset.state] = [title, state];
   });
-  setRows(find('.moves', card), '#move', placement.moving, move => move.group, (item, move) => setText(item,
-    `${visible(move.group)} moves${move.from.length ? ` from node ${move.from.join(', ')}` : ''}${move.to === '0' ? '' : ` to node ${move.to}`}.`));
 }
 
-async function lookUpGroup(name) {
-  lookupPending = true;
-  // Other text is no group's name, and could lead to another path.
-  const {status, text} = /^[a-z\d][\w.-]*(\/\d+)?$/i.test(name)
-    ? await request(`groups/${name}`, TIMEOUT_MILLIS)
-    : await {status: 404, text: 'No group can have this name.'};
-  [lookupPending, lookupDue] = [false, Date.now() + POLL_MILLIS / 2];
-  lookup = status === 200 ? {name, group: JSON.parse(text)} : {name, note: text};
-  showGroups();
-}
-
+setRows(find('#legend'), '#symbol', Object.keys(SYMBOLS), state => state, (item, state) => {
+  find('i', item).dataset.state = state;
+  setText(find('span', item), SYMBOLS[state]);
+});
 find('#group-name').oninput = showGroups;

@@ -13,6 +13,7 @@ const QUESTIONS = {
   demote: id => `Make node ${id} a learner, which does not vote?`,
   snapshot: id => `Take a snapshot of node ${id} now?`,
   balance: () => 'Spread the leaders of the groups evenly over the hosts?',
+  drain: id => `Move all replicas off node ${id}? It gets new ones only after "coracle cluster promote ${id}".`,
   remove: id => `Remove node ${id} from the cluster? It cannot return with its data.`,
 };
 
@@ -72,7 +73,8 @@ function setValue(element, text) {
 /** Gives a list one row per item, and reuses the rows of known keys. */
 function setRows(list, template, items, keyOf, show) {
   const keys = items.map((item, i) => String(keyOf(item, i)));
-  [...list.children].filter(row => !keys.includes(row.dataset.key)).forEach(row => row.remove());
+  const wanted = new Set(keys);
+  [...list.children].filter(row => !wanted.has(row.dataset.key)).forEach(row => row.remove());
   items.forEach((item, i) => {
     if (list.children[i]?.dataset.key !== keys[i]) {
       list.insertBefore(instantiate(template), list.children[i] ?? null);
@@ -118,12 +120,11 @@ function render() {
   setText(find('#age'), `As seen by node ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
   find('main').hidden = false;
   find('main').classList.toggle('stale', Boolean(stale));
-  setRows(find('#members'), '#member', data.members, member => member.id, (card, member) => {
+  setRows(find('#members'), '#member', data.grid ? hostsByZone() : data.members, member => member.id, (card, member) => {
     showMember(card, member, stale);
     showButtons(card, member);
   });
   showGroups();
-  showPlacement();
   showStore();
   setRows(find('#events'), '#event', data.events, event => event.time + event.text, showEvent);
   showChart(find('#entries'), data.entriesPerSecond, 'No entries in the last five minutes');
@@ -138,7 +139,9 @@ function showMember(card, member, stale) {
   card.dataset.role = stale ? '' : role;
   card.dataset.severity = stale ? 'unknown' : member.severity;
   setText(find('h2', card), `Node ${member.id}`);
-  setText(find('.role', card), stale ? `was ${role}` : role);
+  setText(find('.role', card), member.zone ? visible(member.zone) : stale ? `was ${role}` : role);
+  find('.role', card).classList.toggle('zone', Boolean(member.zone));
+  setText(find('.refusal', card), member.problem && !member.silence ? `Takes no replicas: ${visible(member.problem)}` : '');
   setText(find('.address', card), member.address);
   setText(find('.condition', card), stale ? 'Unknown' : member.condition + tenure);
 
@@ -157,20 +160,15 @@ function showMember(card, member, stale) {
     snapshot: member.snapshot ? number(member.snapshot) : 'none',
     term: member.term,
   };
-  const groups = member.groups;
-  const ofHost = {
-    leads: groups ? `${groups.leading} of ${groups.count} groups` : '–',
-    leaderless: groups ? number(groups.leaderless) : '–',
-    'catching-up': groups ? number(groups.behind) : '–',
-    stopped: groups ? number(groups.stopped) : '–',
-  };
+  const ofHost = hostFacts(member);
   const facts = {...ofMember, ...ofHost, disk: member.usableBytes < 0 ? '–' : bytes(member.usableBytes)};
   for (const [name, text] of Object.entries(facts)) {
     const value = find(`.${name}`, card);
-    value.hidden = value.previousElementSibling.hidden = name in (data.groups ? ofMember : ofHost);
+    value.hidden = value.previousElementSibling.hidden = !text || name in (data.groups ? ofMember : ofHost);
     setValue(value, member.silence ? '–' : text);
   }
   setText(find('.version', card), member.versionText || '–');
+  find('.version', card).title = member.versionText;
 }
 
 function showButtons(card, member) {
@@ -179,11 +177,12 @@ function showButtons(card, member) {
     promote: member.role === 'learner',
     demote: member.role !== 'learner' && data.members.length > 1,
     snapshot: member.id === data.self,
+    drain: Boolean(data.placement) && member.role !== 'learner' && data.members.length > 1,
     remove: data.members.length > 1,
   };
   find('.actions', card).hidden = data.readOnly;
   for (const button of card.querySelectorAll('button')) {
-    button.hidden = !offered[button.name] || (Boolean(data.groups) && button.name !== 'remove');
+    button.hidden = !offered[button.name] || (Boolean(data.groups) && !['drain', 'remove'].includes(button.name));
     button.disabled = Boolean(failure);
     button.ariaLabel = `${button.textContent}, node ${member.id}`;
     button.onclick = () => act(member.id, button, find('output', card));
@@ -253,7 +252,7 @@ async function poll() {
   try {
     if (status !== 200) throw new Error(text);
     const received = JSON.parse(text);
-    if (!received.verdict) throw new Error('It runs an older version now, so this page must be reloaded');
+    if (!received.verdict || (received.groups && !received.grid)) throw new Error('It runs an older version now, so this page must be reloaded');
     [data, dataTime, failure] = [received, pendingSince, null];
   } catch (error) {
     failure = error.message;

@@ -71,14 +71,15 @@ class ClusterHealthTest {
     void onlyChangesOfMembersAreEvents() {
         RecentHistory history = new RecentHistory();
         MemberEvents events = new MemberEvents(history);
+        events.membersChanged(List.of(Member.voter(7, "replayed:1")));
+        events.begin(List.of(Member.voter(1, "a:1")));
         events.membersChanged(List.of(Member.voter(1, "a:1"), new Member(2, "b:1", Member.Role.LEARNER)));
         events.membersChanged(List.of(new Member(1, "a:1", Member.Role.LEADER)));
         assertThat(history.events())
                 .extracting(RecentHistory.Event::text)
-                .containsExactly("node 2 is not a member", "node 2 is a learner at b:1", "node 1 is a voter at a:1");
+                .containsExactly("node 2 is not a member", "node 2 is a learner at b:1");
     }
 
-    /** One report per word. Node 1 leads unless a word says otherwise. */
     @Test
     void thePageGetsTheProgressOfTransfers() {
         assertThat(ClusterJson.of(
@@ -88,12 +89,12 @@ class ClusterHealthTest {
                         List.of(report(1, "sends"), report(2, "ok")),
                         new RecentHistory(),
                         "null",
-                        null,
                         null))
                 .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");
     }
 
-    private static List<MemberReport> reports(String members) {
+    /** One report per word. Node 1 leads unless a word says otherwise. */
+    static List<MemberReport> reports(String members) {
         List<MemberReport> reports = new ArrayList<>();
         for (String state : members.split(" ", -1)) {
             reports.add(report(reports.size() + 1, state));

@@ -132,11 +132,27 @@ class HostMonitoringTest {
         assertThat(page.get(StatusPage.DATA).join().body()).doesNotContain("has stopped");
         assertThat(post(page, "/cluster/1/balance")).isEqualTo(200);
         assertThat(post(page.readOnly(), "/cluster/1/balance")).isEqualTo(403);
+        assertThat(post(page, "/cluster/1/drain")).as("the last host").isEqualTo(409);
         assertThat(post(page, "/cluster/1/snapshot")).isEqualTo(404);
 
         host.close();
         assertThat(endpoints.get(MonitoringEndpoints.LIVE).status()).isEqualTo(503);
         assertThat(endpoints.get(MonitoringEndpoints.READY).status()).isEqualTo(503);
+    }
+
+    @Test
+    @Tag("slow")
+    void aSlowApplyNamesItsGroup() {
+        Sum machine =
+                host.replica("orders", ORDER).orElseThrow().read(own -> own).join();
+        synchronized (machine.gate) {
+            var unused = host.client("orders", ORDER).propose(1L);
+            Await.until(() -> assertThat(
+                            replica("orders").status().activity().vitals().unappliedAge())
+                    .isGreaterThan(Duration.ofMillis(500)));
+        }
+        Await.until(() -> assertThat(observer.history.events())
+                .anyMatch(event -> event.text().startsWith("orders took")));
     }
 
     private static int post(StatusPage page, String path) {
@@ -172,6 +188,10 @@ class HostMonitoringTest {
             assertThat(new StatusPage(first, own).get(StatusPage.DATA).join().body())
                     .contains("\"zone\":\"south\",\"replicas\":1,")
                     .doesNotContain("survives");
+
+            Await.until(() -> assertThat(second.replicas()).hasSize(1));
+            assertThat(post(new StatusPage(first, own), "/cluster/2/drain")).isEqualTo(200);
+            assertThat(first.replicas()).hasSize(2);
         }
     }
 

@@ -198,6 +198,7 @@ class RaftMetricsTest {
         // Other tests look for those of the store, of hosts and of topics.
         asked.removeIf(name -> name.startsWith("coracle_store_")
                 || name.startsWith("coracle_groups")
+                || name.startsWith("coracle_placement_")
                 || name.startsWith("coracle_effects_events"));
         assertThat(asked).hasSizeGreaterThan(20);
         assertThat(scrape(cluster.any()).names()).containsAll(asked);

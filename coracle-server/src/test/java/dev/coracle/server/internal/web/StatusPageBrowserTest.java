@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.coracle.GroupType;
 import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.StatusPage;
 import dev.coracle.server.MemstoreMain;
 import dev.coracle.server.StoreMain;
 import dev.coracle.server.internal.memstore.HashStore;
@@ -138,6 +142,40 @@ class StatusPageBrowserTest {
         browser.awaitText("#freed", "Revoke " + leaseText + ": done");
         browser.awaitText("#locks", "Nobody holds a lock.");
         assertThatThrownBy(holder.keys().lease(lease)::join).hasCauseInstanceOf(StoreException.class);
+    }
+
+    @Test
+    void thePageOfAHostShowsItsGroupsInAGrid() throws Exception {
+        MemberObserver observer = new MemberObserver();
+        var type = GroupType.of("map", group -> new HashStore(), MapCommand.CODEC, MapCommand.RESULT);
+        RaftHost host = RaftHost.builder()
+                .raftAddress(addresses.get(1))
+                .dataDirectory(folder.resolve("host"))
+                .segmentBytes(1 << 20)
+                .zone("north")
+                .shards("maps", type.replicas(3), 3)
+                .start();
+        opened.push(host);
+        StatusPage page = new StatusPage(host, observer);
+        HttpServer site = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        site.createContext("/", exchange -> {
+            try (exchange) {
+                var response = page.get(exchange.getRequestURI().getPath()).join();
+                exchange.getResponseHeaders().set("Content-Type", response.contentType());
+                exchange.sendResponseHeaders(response.status(), 0);
+                exchange.getResponseBody().write(response.body().getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        site.start();
+        opened.push(() -> site.stop(0));
+
+        browser.open("http://cluster.test:" + site.getAddress().getPort());
+        browser.awaitText("#grid .zones", "north");
+        browser.awaitText("#detail", "Serving groups: 3 of 3");
+        host.replica("maps/2").orElseThrow().close();
+        browser.awaitText("#grid tr:first-child:has([data-state=stopped])", "maps/2");
+        browser.run("const field = document.querySelector('#group-name'); field.value = '/1'; field.oninput()");
+        assertThat(browser.text("#grid tbody")).contains("maps/1").doesNotContain("maps/2");
     }
 
     private Store connect(String process) {

@@ -1,0 +1,188 @@
+package dev.coracle.metrics;
+
+import dev.coracle.GroupStatus;
+import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Judges one hosted group by what its replicas say. */
+final class GroupHealth {
+    /** What a host's replica does for its group. */
+    enum Replica {
+        LEADER,
+        FOLLOWER,
+        BEHIND,
+        ARRIVING,
+        STOPPED,
+        SILENT
+    }
+
+    final String name;
+    final PlacementStatus.@Nullable Move move;
+
+    /** By the ids of the hosts. */
+    final Map<Long, Replica> replicas = new TreeMap<>();
+
+    /** The status of the leader, or else of the most advanced replica; null if none has answered. */
+    final @Nullable GroupStatus best;
+
+    private final Map<Long, GroupStatus> answers;
+    private final List<Long> voters;
+    private final int wanted;
+
+    /**
+     * @param answers by the ids of the hosts
+     * @param answering the hosts that have answered, also those without a replica
+     * @param placed null if the placement is late
+     */
+    GroupHealth(
+            String name,
+            Map<Long, GroupStatus> answers,
+            Set<Long> answering,
+            PlacementStatus.@Nullable Group placed,
+            PlacementStatus.@Nullable Move move) {
+        this.name = name;
+        this.answers = answers;
+        this.move = move;
+        wanted = placed == null ? 0 : placed.replicas();
+        best = answers.entrySet().stream()
+                .max(Comparator.comparing((Map.Entry<Long, GroupStatus> answer) ->
+                                answer.getValue().leader() != 0)
+                        .thenComparingLong(answer -> answer.getValue().term())
+                        .thenComparing(answer -> answer.getValue().leader() == answer.getKey())
+                        .thenComparingLong(answer -> answer.getValue().applied()))
+                .map(Map.Entry::getValue)
+                .orElse(null);
+        voters = best == null ? List.of() : best.voters();
+        Stream.of(voters, answers.keySet(), placed == null ? List.<Long>of() : placed.hosts())
+                .flatMap(Collection::stream)
+                .forEach(host -> replicas.put(host, answering.contains(host) ? stateOn(host) : Replica.SILENT));
+    }
+
+    private Replica stateOn(long host) {
+        GroupStatus status = answers.get(host);
+        if (status != null && status.state() == GroupStatus.State.STOPPED) {
+            return Replica.STOPPED;
+        }
+        if (!voters.contains(host) && move != null && move.to() == host) {
+            return Replica.ARRIVING;
+        }
+        if (status != null && host == leader()) {
+            return Replica.LEADER;
+        }
+        return status != null
+                        && voters.contains(host)
+                        && status.leader() != 0
+                        && status.unreadyReason().isEmpty()
+                        && !stalls(status)
+                ? Replica.FOLLOWER
+                : Replica.BEHIND;
+    }
+
+    private long leader() {
+        return best == null ? 0 : best.leader();
+    }
+
+    private static boolean stalls(GroupStatus status) {
+        return status.warnings().stream().anyMatch(text -> Phrase.HANGS.isIn(text) || Phrase.DISK_FULL.begins(text));
+    }
+
+    /** Whether it was created. A declared group may wait for other hosts to get its type. */
+    boolean exists() {
+        return answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);
+    }
+
+    /** How many more of its hosts may fail. */
+    int spare() {
+        int spare = countVoters(Replica.LEADER, Replica.FOLLOWER) - majority();
+        // The leader also knows about joint configurations, and about voters that store too slowly.
+        return Math.max(
+                0, best == null || best.toleratedFailures() < 0 ? spare : Math.min(spare, best.toleratedFailures()));
+    }
+
+    /** Whether it serves, and one more failure would stop it although it is meant to survive one. */
+    boolean isAtRisk() {
+        return outage() == null && spare() == 0 && voters.size() > 2;
+    }
+
+    private int majority() {
+        return voters.size() / 2 + 1;
+    }
+
+    private int countVoters(Replica... states) {
+        return (int) voters.stream()
+                .map(replicas::get)
+                .filter(List.of(states)::contains)
+                .count();
+    }
+
+    private @Nullable String outage() {
+        if (best == null) {
+            return "No host answers";
+        }
+        if (answers.values().stream().allMatch(status -> status.state() == GroupStatus.State.STOPPED)) {
+            return "Stopped";
+        }
+        if (!voters.isEmpty() && countVoters(Replica.LEADER, Replica.FOLLOWER, Replica.BEHIND) < majority()) {
+            return "No majority";
+        }
+        if (replicas.get(leader()) != Replica.LEADER) {
+            return "No leader";
+        }
+        return stalls(Objects.requireNonNull(answers.get(leader()))) ? "Its leader is failing" : null;
+    }
+
+    /** @param alone whether there is only one host, so that further replicas are not missed */
+    ClusterHealth.Condition condition(boolean alone) {
+        if (!exists()) {
+            return new ClusterHealth.Condition(Severity.WARNING, "Not created yet", false);
+        }
+        String outage = outage();
+        if (outage != null) {
+            return new ClusterHealth.Condition(Severity.CRITICAL, outage, false);
+        }
+        String weakness = weakness(alone);
+        return weakness == null
+                ? new ClusterHealth.Condition(Severity.OK, "Healthy", true)
+                : new ClusterHealth.Condition(Severity.WARNING, weakness, true);
+    }
+
+    private @Nullable String weakness(boolean alone) {
+        if (isAtRisk()) {
+            return "No spare voter";
+        }
+        if (voters.size() < wanted && !alone) {
+            return voters.size() + " of " + wanted + " replicas";
+        }
+        if (spare() < voters.size() - majority() || countVoters(Replica.LEADER, Replica.FOLLOWER) < voters.size()) {
+            return "Degraded";
+        }
+        return notes().isEmpty() ? null : "Needs attention";
+    }
+
+    /** What the replicas complain of. That the two ends of a move are not ready is normal. */
+    List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        answers.forEach((host, status) -> {
+            String text = status.problem()
+                    .orElse(
+                            status.warnings().isEmpty()
+                                    ? status.unreadyReason()
+                                    : String.join(". ", status.warnings()));
+            boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
+            if (!text.isEmpty() && !inTransit) {
+                notes.add("node " + host + ": " + text);
+            }
+        });
+        return notes;
+    }
+}

@@ -1,0 +1,79 @@
+package dev.coracle.metrics;
+
+import dev.coracle.PlacementStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Asks a host for the placement, one request at a time, and keeps the answer for callers that cannot wait for the next. Thread-safe. */
+final class LatestPlacement {
+    /** An answer is not used for longer, so that nobody takes it for the present. */
+    private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(3);
+
+    private final Supplier<CompletableFuture<PlacementStatus>> source;
+    private final RecentHistory history;
+    private final LongSupplier nanoTime;
+
+    // Guarded by this.
+    private CompletableFuture<Boolean> pending = CompletableFuture.completedFuture(true);
+    private @Nullable PlacementStatus latest;
+    private long answeredNanos;
+
+    LatestPlacement(Supplier<CompletableFuture<PlacementStatus>> source, RecentHistory history, LongSupplier nanoTime) {
+        this.source = source;
+        this.history = history;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Completes when {@link #get} has a new answer, or without one after some time. Never fails. */
+    synchronized CompletableFuture<Boolean> refresh(long patienceNanos) {
+        if (pending.isDone()) {
+            pending = source.get().thenAccept(this::keep).handle((done, failure) -> failure == null);
+        }
+        return pending.copy().completeOnTimeout(false, patienceNanos, TimeUnit.NANOSECONDS);
+    }
+
+    synchronized @Nullable PlacementStatus get() {
+        return nanoTime.getAsLong() - answeredNanos < KEPT_NANOS ? latest : null;
+    }
+
+    private synchronized void keep(PlacementStatus status) {
+        PlacementStatus before = get();
+        if (before != null) {
+            recordChanges(hostsOf(before), hostsOf(status));
+        }
+        latest = status;
+        answeredNanos = nanoTime.getAsLong();
+    }
+
+    /** Leaves out the hosts of groups that run everywhere, since they change with the members. */
+    private static Map<String, List<Long>> hostsOf(PlacementStatus status) {
+        Map<String, List<Long>> hosts = new TreeMap<>();
+        status.groups().forEach(group -> hosts.put(group.name(), group.replicas() == 0 ? List.of() : group.hosts()));
+        return hosts;
+    }
+
+    private void recordChanges(Map<String, List<Long>> before, Map<String, List<Long>> after) {
+        before.keySet().stream()
+                .filter(group -> !after.containsKey(group))
+                .forEach(group -> history.happened(group + " was deleted"));
+        after.forEach((group, hosts) -> {
+            List<Long> former = before.get(group);
+            if (former == null) {
+                history.happened(group + " was created");
+            } else if (!former.isEmpty() && !hosts.isEmpty()) {
+                hosts.stream()
+                        .filter(host -> !former.contains(host))
+                        .forEach(host -> history.happened(group + " moves to node " + host));
+                former.stream()
+                        .filter(host -> !hosts.contains(host))
+                        .forEach(host -> history.happened(group + " has left node " + host));
+            }
+        });
+    }
+}

@@ -1,0 +1,71 @@
+# Nightly backups of the store in store-kubernetes.yaml, kept for two weeks. For another cluster, change MEMBERS and the pod's
+# label, which its network policy must admit. Set `image` to the cluster's version of Coracle.
+
+# Choose a storage class that does not fail together with the members' volumes.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: store-backups
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests: {storage: 10Gi}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: store-backup
+spec:
+  schedule: "17 3 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      # A job that hangs would prevent all later ones.
+      activeDeadlineSeconds: 7200
+      template:
+        metadata:
+          labels: {store-client: "true"}
+        spec:
+          restartPolicy: Never
+          # Variables for services whose names begin with "coracle" would look like misspelled options.
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            fsGroup: 65532
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: {type: RuntimeDefault}
+          containers:
+            - name: backup
+              image: coracle:0.1.0-SNAPSHOT
+              env:
+                - {name: MEMBERS, value: "store-0.store:60061,store-1.store:60061,store-2.store:60061"}
+                - {name: FOLDER, value: /backups}
+                # Java's own warnings must not get into the backup.
+                - {name: JAVA_TOOL_OPTIONS, value: "-Xlog:all=off:stdout -Xlog:all=warning:stderr"}
+              # For S3, add its tool to the image, pipe into `aws s3 cp - s3://BUCKET/unfinished`, and rename with `aws s3 mv`.
+              # Keep pipefail and the renaming: the end of a pipe cannot tell that a backup broke off.
+              command:
+                - bash
+                - -c
+                - |
+                  set -euo pipefail
+                  umask 077
+                  cd "$FOLDER"
+                  coracle cluster backup - --at "$MEMBERS" | gzip >unfinished
+                  sync unfinished
+                  mv unfinished "$(date -u +%Y%m%dT%H%M%SZ).backup.gz"
+                  sync .
+                  find . -maxdepth 1 -name '*.backup.gz' -mtime +13 -delete
+              resources:
+                requests: {cpu: 250m, memory: 512Mi}
+                limits: {memory: 512Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities: {drop: [ALL]}
+              volumeMounts:
+                - {name: backups, mountPath: /backups}
+          volumes:
+            - name: backups
+              persistentVolumeClaim: {claimName: store-backups}
