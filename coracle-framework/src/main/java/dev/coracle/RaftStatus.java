@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.status.StatusJson;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RoleName;
 import dev.coracle.raft.Status;
@@ -122,10 +123,12 @@ public record RaftStatus(
 
     /**
      * Tells whether the member is ready for requests: it knows a leader, awaits no snapshot, and stores and applies committed
-     * entries within three election timeouts. If not, {@link MemberActivity#unreadyReason} says why.
+     * entries within three election timeouts. If not, {@link MemberActivity#unreadyReason} says why. A member that has joined
+     * as a voter must have its vote. A host needs no leader of the hosts while one of its groups has a leader.
      */
     public boolean isReady() {
-        return leader != 0 && activity.unreadyReason().isEmpty();
+        return (leader != 0 || warnings.stream().anyMatch(Phrase.GROUPS_SERVE_ALONE::begins))
+                && activity.unreadyReason().isEmpty();
     }
 
     /** The JSON that raftify's DebugNode answers. */

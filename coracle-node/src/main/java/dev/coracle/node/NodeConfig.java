@@ -4,11 +4,13 @@ import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.Slf4jRaftLogger;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,6 +130,15 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder durableCommits(boolean value) {
             settings.durableCommits = value;
+            return this;
+        }
+
+        /**
+         * Sets which proposals are accepted although the log {@linkplain LogStore#hasSpace has no room} for commands, as configuration
+         * changes are. They should be few and small. The test runs on the node's loop. By default there are none.
+         */
+        public Builder useReserveFor(Predicate<Entry> value) {
+            settings.usesReserve = Objects.requireNonNull(value, "useReserveFor");
             return this;
         }
 

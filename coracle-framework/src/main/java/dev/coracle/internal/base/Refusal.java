@@ -21,6 +21,9 @@ public enum Refusal {
     /** A learner is not promoted before other members have answered. */
     WAITS_FOR_OTHERS("no voter is added meanwhile"),
 
+    /** A joiner does not take the address of a host that groups cannot do without. */
+    FORMER_HOST_NEEDED("without it these groups would lose their majority"),
+
     /** A leader of release 86047c16 takes every level above 3 for a machine on disk, and blames each member for its own. */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 

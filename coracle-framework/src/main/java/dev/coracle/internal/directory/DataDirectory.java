@@ -48,6 +48,9 @@ public final class DataDirectory implements AutoCloseable {
     /** Set while a member that joined as a voter awaits its promotion. */
     private final MarkerFile awaitsVote;
 
+    /** Set from a host's join until the groups have replaced the replicas of the hosts that were lost before. */
+    private final MarkerFile awaitsCopies;
+
     /** Set before a founder's cluster file is written; its value is {@link #stoppedBy}. */
     private final MarkerFile founder;
 
@@ -84,6 +87,7 @@ public final class DataDirectory implements AutoCloseable {
         starts = new StartRecorder(disk, path);
         this.file = file;
         awaitsVote = new MarkerFile(disk, path, "awaits-vote");
+        awaitsCopies = new MarkerFile(disk, path, "awaits-copies");
         founder = new MarkerFile(disk, path, "founder");
         restoring = new MarkerFile(disk, path, "restoring");
         firstLevel = new MarkerFile(disk, path, "level-1");
@@ -140,7 +144,7 @@ public final class DataDirectory implements AutoCloseable {
     private void readMarkers(Disk storage) throws StorageException {
         try {
             for (String name : storage.list(path)) {
-                List.of(awaitsVote, founder, restoring, firstLevel, waiting, lastBackup)
+                List.of(awaitsVote, awaitsCopies, founder, restoring, firstLevel, waiting, lastBackup)
                         .forEach(marker -> marker.recognize(name));
             }
             if (waiting.value() != null) {
@@ -278,6 +282,17 @@ public final class DataDirectory implements AutoCloseable {
     public synchronized void setAwaitsVote(boolean awaits) throws StorageException {
         if (!closed) {
             awaitsVote.set(awaits ? "" : null);
+        }
+    }
+
+    public boolean awaitsCopies() {
+        return awaitsCopies.value() != null;
+    }
+
+    /** Durably sets {@link #awaitsCopies()}. Does nothing once the directory is closed. */
+    public synchronized void setAwaitsCopies(boolean awaits) throws StorageException {
+        if (!closed) {
+            awaitsCopies.set(awaits ? "" : null);
         }
     }
 

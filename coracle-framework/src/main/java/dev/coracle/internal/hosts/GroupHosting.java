@@ -19,8 +19,11 @@ import dev.coracle.internal.hosts.replicas.HostFiles;
 import dev.coracle.internal.hosts.replicas.HostHealth;
 import dev.coracle.internal.hosts.replicas.OwnProfile;
 import dev.coracle.internal.hosts.replicas.ReplicaFactory;
+import dev.coracle.internal.hosts.replicas.ReplicaSample;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.root.MissingCopies;
 import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.hosts.root.ReplicaSurvey;
 import dev.coracle.internal.hosts.root.RootRules;
 import dev.coracle.internal.local.Endpoint;
 import dev.coracle.internal.local.Lifecycle;
@@ -147,7 +150,7 @@ final class GroupHosting implements Hosting {
 
     @Override
     public LeaderRules leaderRules() {
-        return new RootRules(catalogue);
+        return new RootRules(catalogue, () -> parts().placement());
     }
 
     @Override
@@ -168,17 +171,40 @@ final class GroupHosting implements Hosting {
                 world.threads());
         Map<String, Integer> replicaCounts = new TreeMap<>(declared.replicas());
         replicaCounts.values().removeIf(count -> count == 0);
+        GroupReports reports = new GroupReports(resources.timer, world.clock());
+        ReplicaSurvey survey = new ReplicaSurvey(
+                root.node().id(),
+                deadlineNanos -> reports.ask(parts().replicas().own(), deadlineNanos)
+                        .thenApply(samples ->
+                                samples.stream().map(ReplicaSample::report).toList()),
+                root.context().contacts(),
+                root.context().caller(),
+                resources.timing);
         Placement placement = new Placement(
-                catalogue, (GroupEngine<CatalogueCommand, String, ?>) root, resources, replicaCounts, profile::get);
+                catalogue,
+                (GroupEngine<CatalogueCommand, String, ?>) root,
+                resources,
+                replicaCounts,
+                profile::get,
+                survey);
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
         ReplicaSet replicas =
                 new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
-        GroupReports reports = new GroupReports(resources.timer, world.clock());
+        MissingCopies copies = new MissingCopies(
+                settings.replaces,
+                root.replica()::membership,
+                placement,
+                survey,
+                directory,
+                resources,
+                settings.startTimeoutNanos());
+        // Only the replay of the root group tells which hosts were lost.
+        var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
         HostHealth health = new HostHealth(
                 root.node().id(),
                 catalogue::state,
-                root.context().storage()::awaitsVote,
+                copies,
                 placement,
                 replicas,
                 reports,

@@ -278,6 +278,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 () -> Stream.concat(machineStatus.usage().stream(), effects.usage().stream())
                         .toList(),
                 context::hostedGroups,
+                () -> context.protocol().lacksVote(),
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,

@@ -158,6 +158,14 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     private void apply(
             List<Long> ids, ConfState current, TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
+        long yielding = isSelfPromotion() && current.learners().contains(sender)
+                ? local.rules().yieldingVoter(local, current)
+                : RawNode.NONE;
+        if (yielding != RawNode.NONE) {
+            Reconfiguration.swap(
+                    local, sender, yielding, current, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids)));
+            return;
+        }
         List<ConfChangeSingle> resolved = new ArrayList<>();
         Map<Long, MemberTable.Details> updates = new HashMap<>();
         for (int i = 0; i < ids.size(); i++) {

@@ -165,12 +165,40 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         // Check again: it may have been added through another member meanwhile, and even removed.
         local.withMembership(deadlineNanos, reply, members -> {
             if (needsAdding(members, local, deadlineNanos, reply)) {
-                add(found, type, members, local, deadlineNanos, reply);
+                unlessFormerIsNeeded(
+                        members,
+                        local,
+                        deadlineNanos,
+                        reply,
+                        () -> add(found, type, members, local, deadlineNanos, reply));
             }
         });
     }
 
-    /** Begins the refusal of a joiner that the leader does not find at its address. Released leaders send the same text. */
+    private void unlessFormerIsNeeded(
+            Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply, Runnable next) {
+        var unused = members.table().members().entrySet().stream()
+                .filter(member -> hadAddress(member.getKey(), member.getValue(), local))
+                .findFirst()
+                .map(former -> local.rules().lossRefusal(former.getKey(), deadlineNanos))
+                .orElseGet(() -> CompletableFuture.completedFuture(""))
+                .thenAccept(refusal -> {
+                    if (refusal.isEmpty()) {
+                        next.run();
+                    } else {
+                        reply.failed(Replies.refused(aboutAddress(address) + refusal));
+                    }
+                });
+    }
+
+    /** False for a member that has moved, even if the log still has its old address. */
+    private boolean hadAddress(long member, MemberTable.Details known, TaskContext local) {
+        return known.address().equals(address)
+                && member != local.node().id()
+                && address.equals(local.contacts().addressOf(member));
+    }
+
+    /** Begins the refusal of a joiner that cannot have its address yet. Released leaders send the same text. */
     public static String aboutAddress(String address) {
         return "address: " + address + ": ";
     }
@@ -197,12 +225,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         List<ConfChangeSingle> changes = new ArrayList<>();
         List<Long> unawaited = new ArrayList<>(List.of(id));
         members.table().members().forEach((member, known) -> {
-            // Do not replace a member that has moved, even if the log still has its old address.
-            boolean sameAddress = known.address().equals(address)
-                    && member != local.node().id()
-                    && address.equals(local.contacts().addressOf(member));
-            // A replaced host may hold what a group still needs. The joiner removes it once all groups have given it
-            // up.
+            boolean sameAddress = hadAddress(member, known, local);
+            // A replaced host may hold what a group still needs. It is removed once all groups have given it up.
             boolean lingers =
                     !sameAddress && member == joiner.replaces() && local.rules().releasesVoters();
             if (sameAddress || lingers) {
@@ -233,6 +257,12 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 ConfChangeTransition.AUTO,
                 type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY,
                 unawaited);
-        new Reconfiguration(local, goal, deadlineNanos, reply).advance(members.configuration());
+        Reply<Done> added = Replies.onDone(reply, done -> {
+            if (joiner.replaces() != 0) {
+                local.rules().onReplaced(id, joiner.replaces());
+            }
+            reply.done(done);
+        });
+        new Reconfiguration(local, goal, deadlineNanos, added).advance(members.configuration());
     }
 }

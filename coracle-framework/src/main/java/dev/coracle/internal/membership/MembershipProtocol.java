@@ -11,6 +11,11 @@ public interface MembershipProtocol {
     /** The reason why this member's promotion is pending, if it is. */
     List<String> warnings();
 
+    /** Whether this member is not ready because it has joined as a voter, and has no vote yet. */
+    default boolean lacksVote() {
+        return false;
+    }
+
     /** Called on the worker thread with each new leader, which the node's view may not show yet. */
     default void leaderChanged(long leader) {}
 

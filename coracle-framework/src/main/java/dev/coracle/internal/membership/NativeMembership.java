@@ -4,6 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.HashCheck;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
@@ -66,6 +67,8 @@ public final class NativeMembership implements RootProtocol {
         ClusterFile file = directory.member();
         config.bootstrap(bootstrap(file))
                 .durableCommits(host)
+                // Adding hosts and deleting groups are the ways to make room.
+                .useReserveFor(entry -> host || Envelope.concernsMembers(entry.data()))
                 .shareCommit(true)
                 .fastFailover(true)
                 .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership, replica.log()));
@@ -93,6 +96,7 @@ public final class NativeMembership implements RootProtocol {
             throws StorageException {
         // Persist this first, or a crash could leave a learner that never requests its promotion.
         directory.setAwaitsVote(!learner);
+        directory.setAwaitsCopies(host && !learner);
         return announcer.relay(new JoinTask(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
     }
 
@@ -104,6 +108,15 @@ public final class NativeMembership implements RootProtocol {
     @Override
     public List<String> warnings() {
         return promotion.warnings();
+    }
+
+    @Override
+    public boolean lacksVote() {
+        return directory.awaitsVote()
+                && !replica.membership()
+                        .configuration()
+                        .voters()
+                        .contains(directory.member().id());
     }
 
     @Override

@@ -87,6 +87,31 @@ public final class Reconfiguration {
         new Reconfiguration(local, goal, deadlineNanos, reply).advance(current);
     }
 
+    /**
+     * Promotes a learner and demotes a voter in one joint change. If that voter leads, it hands over, and the request is repeated at
+     * its successor. If none takes over, as when their disks are full, it makes the change itself, and the new voters hold an election.
+     */
+    static void swap(
+            TaskContext local, long learner, long voter, ConfState current, long deadlineNanos, Reply<Done> reply) {
+        Goal goal = Goal.of(List.of(
+                new ConfChangeSingle(ConfChangeType.ADD_NODE, learner),
+                new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, voter)));
+        if (voter != local.node().id()) {
+            new Reconfiguration(local, goal, deadlineNanos, reply).advance(current);
+            return;
+        }
+        // Declined transfers may use up the request's time, at each repetition.
+        long timeoutNanos = deadlineNanos - local.clock().nanoTime();
+        Reply<Done> handedOver = Replies.of(reply::done, failure -> {
+            if (failure.kind() == Failure.Kind.TRANSFERRING) {
+                new Reconfiguration(local, goal, local.clock().nanoTime() + timeoutNanos, reply).advance(current);
+            } else {
+                reply.failed(failure);
+            }
+        });
+        new Reconfiguration(local, goal, deadlineNanos, handedOver).leaveToSuccessor(current);
+    }
+
     /** Takes the next step. It is proposed only if the configuration is still {@code current}. */
     void advance(ConfState current) {
         VoterChange change = VoterChange.of(current, goal.changes());

@@ -8,6 +8,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.IdentityCheck;
@@ -163,12 +164,20 @@ final class MemberStart {
                 requestAdmission(settings.seedAddresses(), deadlineNanos);
                 break;
             } catch (StartException e) {
-                if (!(settings.mode instanceof Settings.Mode.Founders) || lifecycle.hasStopped() || !isTemporary(e)) {
+                boolean needsOperator = Refusal.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
+                boolean mayWait = settings.mode instanceof Settings.Mode.Founders
+                        || (needsOperator && firstDeadlineNanos - timing.nanoTime() > 0);
+                if (!mayWait || lifecycle.hasStopped() || !isTemporary(e)) {
                     throw e;
                 }
                 if (timing.nanoTime() - loggedNanos >= LOG_INTERVAL_NANOS) {
                     loggedNanos = timing.nanoTime();
-                    LOG.info("{} waits to be added to its cluster: {}", Ids.nameOf(node.id()), e.getMessage());
+                    String text = Ids.nameOf(node.id()) + " waits to be added to its cluster: " + e.getMessage();
+                    if (needsOperator) {
+                        LOG.warn("{}", text);
+                    } else {
+                        LOG.info("{}", text);
+                    }
                 }
                 awaitUntil(membershipApplied, timing.nanoTime() + timing.electionNanos());
                 deadlineNanos = timing.nanoTime() + settings.startTimeoutNanos();

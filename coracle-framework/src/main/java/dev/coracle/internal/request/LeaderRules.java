@@ -3,6 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,19 @@ public interface LeaderRules {
 
     /** Whether promoting a joiner waits until all voters keep up, and removing half the voters at once is refused. */
     boolean waitsForSilentVoters();
+
+    /** Completes with the reason why a joiner may not remove the member whose address it has, or with the empty string. */
+    default CompletableFuture<String> lossRefusal(long id, long deadlineNanos) {
+        return CompletableFuture.completedFuture("");
+    }
+
+    /** Called when a joiner that was told to replace a member has been added. */
+    default void onReplaced(long joiner, long replaced) {}
+
+    /** The voter that loses its vote in the change that promotes a learner; 0 for none. */
+    default long yieldingVoter(TaskContext local, ConfState current) {
+        return 0;
+    }
 
     /** Whether the log holds the members' addresses. */
     default boolean recordsAddresses() {

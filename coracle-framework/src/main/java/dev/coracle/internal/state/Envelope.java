@@ -173,6 +173,16 @@ public sealed interface Envelope {
         }
     }
 
+    /** Whether an entry's data reserves an id or records a member's address. */
+    static boolean concernsMembers(byte @Nullable [] data) {
+        try {
+            Envelope entry = data == null || data.length == 0 || data[0] != FRAMEWORK ? null : decode(data);
+            return entry instanceof ReserveId || entry instanceof RecordMember;
+        } catch (MalformedException e) {
+            return false;
+        }
+    }
+
     /** Wraps an application command. */
     static byte[] wrap(byte[] command) {
         byte[] bytes = new byte[OVERHEAD_BYTES + command.length];

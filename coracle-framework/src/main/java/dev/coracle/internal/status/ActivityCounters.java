@@ -53,7 +53,7 @@ public final class ActivityCounters {
     }
 
     /** Combines the counters with the node's status. Called on the loop thread. */
-    MemberActivity activity(NodeStatus status) {
+    MemberActivity activity(NodeStatus status, String unreadyReason) {
         Map<RaftException.Kind, Long> failed = new EnumMap<>(RaftException.Kind.class);
         for (RaftException.Kind kind : KINDS) {
             long count = failedCommands.get(kind.ordinal());
@@ -70,7 +70,7 @@ public final class ActivityCounters {
                 leaderChanges,
                 failed,
                 failedReads.get(),
-                status.unreadyReason(),
+                unreadyReason,
                 status.vitals());
     }
 }

@@ -12,6 +12,7 @@ import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.settings.Version;
+import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -19,6 +20,7 @@ import dev.coracle.raft.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -34,6 +36,7 @@ public final class LocalStatus {
     private final List<Supplier<List<String>>> warnings;
     private final Supplier<List<Usage>> usage;
     private final Supplier<HostedGroups> groups;
+    private final BooleanSupplier lacksVote;
     private final Heap heap;
     private final LongSupplier sessionBytes;
     private final Timing timing;
@@ -49,6 +52,7 @@ public final class LocalStatus {
             List<Supplier<List<String>>> warnings,
             Supplier<List<Usage>> usage,
             Supplier<HostedGroups> groups,
+            BooleanSupplier lacksVote,
             Heap heap,
             LongSupplier sessionBytes,
             Timing timing,
@@ -62,6 +66,7 @@ public final class LocalStatus {
         this.warnings = warnings;
         this.usage = usage;
         this.groups = groups;
+        this.lacksVote = lacksVote;
         this.heap = heap;
         this.sessionBytes = sessionBytes;
         this.timing = timing;
@@ -94,9 +99,16 @@ public final class LocalStatus {
                     Stream.concat(warnings.stream().map(Supplier::get), Stream.of(status.warnings()))
                             .flatMap(List::stream)
                             .toList(),
-                    counters.activity(status));
+                    counters.activity(status, unreadyReason(status)));
             groups.get().addTo(own, deadlineNanos, reply);
         }));
+    }
+
+    /** Until a joiner votes, its cluster may have one voter too few to lose the next. */
+    private String unreadyReason(NodeStatus status) {
+        return status.unreadyReason().isEmpty() && lacksVote.getAsBoolean()
+                ? "it has joined, and does not vote yet"
+                : status.unreadyReason();
     }
 
     /** Builds this member's report. May block, because it queries the free disk space. */

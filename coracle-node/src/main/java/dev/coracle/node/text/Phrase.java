@@ -19,6 +19,9 @@ public enum Phrase {
     /** Begins the reason why a member that hears no leader is not ready. */
     NO_LEADER("it knows no leader"),
 
+    /** Begins the warning of a host that is ready although the hosts have no leader. */
+    GROUPS_SERVE_ALONE("it knows no leader of the hosts, but its groups serve"),
+
     /** In the warning of a learner that has asked to become a voter. */
     AWAITS_VOTE(" does not vote yet: "),
 

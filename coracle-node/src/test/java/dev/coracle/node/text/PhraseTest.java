@@ -15,6 +15,7 @@ class PhraseTest {
                         "DISK_HANGS <its disk hangs: >",
                         "DISK_FULL <its disk is nearly full>",
                         "NO_LEADER <it knows no leader>",
+                        "GROUPS_SERVE_ALONE <it knows no leader of the hosts, but its groups serve>",
                         "AWAITS_VOTE < does not vote yet: >",
                         "REPLICA <its replica of >",
                         "HOST_SILENT <it does not answer>",

@@ -2,12 +2,18 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfState;
+import java.util.Comparator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The rules of the leader of a hosted group: the catalogue alone names its members, and the root group knows their addresses. */
@@ -28,8 +34,37 @@ public record HostedRules(Catalogue catalogue, String group, long clusterId) imp
                         && row.clusterId() == clusterId
                         && row.staying().contains(id)
                         && members.configuration().contains(id)
+                        && (row.assignment() == null
+                                || listsAll(row, members.configuration().voters()))
                 ? null
                 : Ids.nameOf(id) + " is not among the members that the leader's catalogue wants for \"" + group + "\"";
+    }
+
+    /** A row that lacks a voter is out of date, and may still want the replica that has yielded to that voter. */
+    private static boolean listsAll(GroupRow row, List<Long> voters) {
+        return row.replicas().stream().map(ReplicaRow::memberId).toList().containsAll(voters);
+    }
+
+    /**
+     * The source of a move, since a group with both source and target as voters would not survive the loss of their zone. Of
+     * several leaving voters, the one that is most likely lost. A group with fewer than three voters survives no loss anyway.
+     */
+    @Override
+    public long yieldingVoter(TaskContext local, ConfState current) {
+        CatalogueState state = catalogue.state();
+        GroupRow row = state.group(group);
+        Assignment assignment = row == null ? null : row.assignment();
+        if (row == null || assignment == null || current.voters().size() < Math.max(3, assignment.minVoters())) {
+            return 0;
+        }
+        return row.replicas().stream()
+                .filter(replica -> replica.leaving() && current.voters().contains(replica.memberId()))
+                .max(Comparator.<ReplicaRow, Boolean>comparing(
+                                replica -> !state.hosts().contains(replica.host()))
+                        .thenComparing(replica -> local.contacts().addressOf(replica.memberId()) == null)
+                        .thenComparingLong(replica -> local.contacts().silentNanos(replica.memberId())))
+                .map(ReplicaRow::memberId)
+                .orElse(0L);
     }
 
     /** A replica that has stopped must not delay the promotion of the one that is to take its place. */

@@ -7,7 +7,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.membership.Reconfiguration;
-import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
@@ -15,6 +15,8 @@ import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -89,12 +91,18 @@ final class MemberChanger {
         } else if (!plan.removals().isEmpty()) {
             long id = plan.removals().get(Math.floorMod(turn, plan.removals().size()));
             boolean votes = members.configuration().voters().contains(id);
+            // A learner may get another member's vote meanwhile, and must then stay.
+            RoleChangeTask removal = new RoleChangeTask(
+                    List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
+                    new RoleChangeTask.Expected(
+                            Ids.sorted(members.configuration().voters()),
+                            Ids.sorted(members.configuration().learners())));
             afterProof(
                     local,
                     votes ? current.replicaOn(current.target()) : null,
                     deadlineNanos,
                     reply,
-                    () -> new RemoveTask(id).perform(local, deadlineNanos, reply));
+                    () -> removal.perform(local, deadlineNanos, reply));
         } else {
             reply.done(Done.DONE);
         }

@@ -21,6 +21,10 @@ import java.util.List;
 record MemberPlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
     static MemberPlan of(GroupRow row, Membership members, long leader) {
         ConfState configuration = members.configuration();
+        if (configuration.isJoint()) {
+            // Source and target are swapping their votes. The leader ends that by itself.
+            return new MemberPlan(List.of(), List.of(), List.of(), false);
+        }
         List<Long> additions = new ArrayList<>();
         List<Long> removals = new ArrayList<>();
         List<Long> removedKeys = new ArrayList<>();

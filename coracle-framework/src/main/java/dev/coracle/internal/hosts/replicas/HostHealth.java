@@ -9,15 +9,18 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.hosts.root.MissingCopies;
 import dev.coracle.internal.hosts.root.Placement;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.status.Symptoms;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,24 +30,28 @@ public final class HostHealth implements HostedGroups {
     /** Probes wait for a second. */
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
+    /** For so many election timeouts after its start, a host is not ready by a catalogue that no leader has confirmed. */
+    private static final int CONFIRMATION_TIMEOUTS = 5;
+
+    private static final String SERVES_ALONE = Phrase.GROUPS_SERVE_ALONE.words()
+            + ". No host can join, and no group can be created, deleted or moved, until a majority of the hosts runs";
+
     private final long host;
     private final Supplier<CatalogueState> catalogue;
-    private final BooleanSupplier awaitsVote;
+    private final MissingCopies copies;
     private final Placement placement;
     private final ReplicaSet replicas;
     private final GroupReports reports;
     private final Timing timing;
     private final StartReadiness readiness;
     private volatile GroupSummary latest;
+    private volatile long startNanos;
 
-    /**
-     * @param awaitsVote whether the host has joined, and is still to be promoted
-     * @param patienceNanos how long a start waits for a replica that makes no progress
-     */
+    /** @param patienceNanos how long a start waits for a replica that makes no progress */
     public HostHealth(
             long host,
             Supplier<CatalogueState> catalogue,
-            BooleanSupplier awaitsVote,
+            MissingCopies copies,
             Placement placement,
             ReplicaSet replicas,
             GroupReports reports,
@@ -52,7 +59,7 @@ public final class HostHealth implements HostedGroups {
             long patienceNanos) {
         this.host = host;
         this.catalogue = catalogue;
-        this.awaitsVote = awaitsVote;
+        this.copies = copies;
         this.placement = placement;
         this.replicas = replicas;
         this.reports = reports;
@@ -63,16 +70,22 @@ public final class HostHealth implements HostedGroups {
 
     /** Asks for the status until the host is first ready, so that its readiness does not depend on when others ask. */
     public void watchStart(LocalStatus root, World.Worker worker) {
+        startNanos = timing.nanoTime();
+
+        askUntilReady(root, worker);
+    }
+
+    private void askUntilReady(LocalStatus root, World.Worker worker) {
         if (!readiness.isReady()) {
-            Runnable again = () -> worker.schedule(() -> watchStart(root, worker), timing.electionNanos());
+            Runnable again = () -> worker.schedule(() -> askUntilReady(root, worker), timing.electionNanos());
             root.status(timing.requestDeadlineNanos(), Replies.of(status -> again.run(), failure -> again.run()));
         }
     }
 
     @Override
     public void addTo(RaftStatus root, long deadlineNanos, Reply<RaftStatus> reply) {
-        // In this order: a promotion reaches the catalogue before the wait for it ends.
-        boolean joins = awaitsVote.getAsBoolean();
+        // In this order, so that the catalogue has the replicas that have ended the wait for copies.
+        String missing = copies.unreadyReason();
         CatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
         List<ReplicaSlot> own = replicas.own();
@@ -81,15 +94,24 @@ public final class HostHealth implements HostedGroups {
                 .thenAccept(samples -> {
                     GroupSummary summary = new GroupSummary(host, samples, elsewhere);
                     latest = summary;
-                    List<String> warnings = Stream.of(root.warnings(), summary.warnings(), placement.warnings())
+                    boolean servesAlone = Symptoms.hearsNoLeader(root.activity().unreadyReason())
+                            && samples.stream().anyMatch(sample -> sample.isCaughtUp(host));
+                    List<String> warnings = Stream.of(
+                                    servesAlone ? List.of(SERVES_ALONE) : List.<String>of(),
+                                    root.warnings(),
+                                    summary.warnings(),
+                                    placement.warnings())
                             .flatMap(List::stream)
                             .toList();
-                    reply.done(with(root, warnings, unreadyReason(root, joins, state, samples)));
+                    reply.done(with(root, warnings, unreadyReason(root, servesAlone, missing, state, samples)));
                 });
     }
 
-    private String unreadyReason(RaftStatus root, boolean joins, CatalogueState state, List<ReplicaSample> samples) {
-        if (!root.isReady()) {
+    private String unreadyReason(
+            RaftStatus root, boolean servesAlone, String missing, CatalogueState state, List<ReplicaSample> samples) {
+        boolean hasJustStarted =
+                !readiness.isReady() && timing.nanoTime() - startNanos < CONFIRMATION_TIMEOUTS * timing.electionNanos();
+        if (!root.isReady() && (!servesAlone || hasJustStarted)) {
             readiness.onHostUnready();
             return root.activity().unreadyReason();
         }
@@ -102,9 +124,6 @@ public final class HostHealth implements HostedGroups {
         if (readiness.isReady()) {
             return "";
         }
-        if (joins && !state.hosts().contains(host)) {
-            return "it does not vote yet, and so has no replicas";
-        }
         Set<String> sampled =
                 samples.stream().map(sample -> sample.status().name()).collect(Collectors.toSet());
         if (state.groups().values().stream().anyMatch(row -> row.concerns(host) && !sampled.contains(row.name()))) {
@@ -115,15 +134,23 @@ public final class HostHealth implements HostedGroups {
                         .filter(sample -> isAwaited(sample.status(), state))
                         .toList(),
                 state.hosts(),
+                missing,
                 timing.nanoTime());
     }
 
     private boolean isAwaited(GroupStatus group, CatalogueState state) {
         GroupRow row = state.group(group.name());
-        return state.hosts().contains(host)
-                && (row == null
-                        ? !placement.declarers().othersLack(group.type())
-                        : row.concerns(host) && !row.isMoving(host));
+        if (row == null) {
+            return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
+        }
+        ReplicaRow replica = row.replicaOn(host);
+        if (replica == null) {
+            return false;
+        }
+        // Its group counts on a replica for as long as that votes, also during a move.
+        boolean votes = group.voters().contains(host);
+        boolean knowsVoters = group.leader() != 0 && group.unreadyReason().isEmpty();
+        return votes || (replica.leaving() ? !knowsVoters : row.target() != host);
     }
 
     private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason) {

@@ -49,11 +49,13 @@ final class StartReadiness {
      *
      * @param awaited the replicas that the host is to run
      * @param hosts the hosts that vote
+     * @param missing why it waits for {@link MissingCopies}, or the empty string
      */
-    synchronized String update(List<ReplicaSample> awaited, List<Long> hosts, long nowNanos) {
+    synchronized String update(List<ReplicaSample> awaited, List<Long> hosts, String missing, long nowNanos) {
         List<ReplicaSample> late = new ArrayList<>();
         for (ReplicaSample sample : ready ? List.<ReplicaSample>of() : awaited) {
-            if (sample.isCaughtUp(host) && hosts.containsAll(sample.status().voters())) {
+            if (sample.isCaughtUp(host)
+                    && sample.status().voters().stream().allMatch(voter -> voter == host || hosts.contains(voter))) {
                 caughtUp.add(sample.status().name());
             }
             if (!caughtUp.contains(sample.status().name()) && !isStuck(sample, nowNanos) && !sample.hasStopped()) {
@@ -61,8 +63,10 @@ final class StartReadiness {
             }
         }
         if (late.isEmpty()) {
-            ready = true;
-            return "";
+            if (missing.isEmpty()) {
+                ready = true;
+            }
+            return ready ? "" : missing;
         }
         return GroupSummary.subject(late.get(0)) + "has not caught up since the start"
                 + (late.size() > 1 ? ", nor have " + (late.size() - 1) + " more" : "") + ": "

@@ -16,6 +16,7 @@ import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.request.Route;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import java.util.ArrayList;
@@ -38,6 +39,8 @@ public final class Placement {
     private final CatalogueEditor editor;
     private final Supplier<Membership> hosts;
     private final Succession succession;
+    private final JoinGuard joinGuard;
+    private final Route route;
     private final Declarers declarers;
     private final LeaderBalancer balancer;
     private final boolean isRestored;
@@ -58,7 +61,8 @@ public final class Placement {
             GroupEngine<CatalogueCommand, String, ?> root,
             MemberResources resources,
             Map<String, Integer> replicas,
-            Supplier<HostProfile> profile) {
+            Supplier<HostProfile> profile,
+            ReplicaSurvey replicaSurvey) {
         this.catalogue = catalogue;
         this.root = root.node();
         this.resources = resources;
@@ -84,14 +88,9 @@ public final class Placement {
                 resources.worker,
                 resources.timing,
                 !replicas.isEmpty());
-        succession = new Succession(
-                id,
-                root.settings().replaces,
-                hosts,
-                catalogue::state,
-                root.route(),
-                resources.worker,
-                resources.timing);
+        route = root.route();
+        succession = succession(id, root.settings().replaces);
+        joinGuard = new JoinGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
         declarers = new Declarers(
                 commands,
                 types,
@@ -156,6 +155,19 @@ public final class Placement {
         return succession.done();
     }
 
+    /** Removes a host that this leader has demoted for a joiner, once it is released. A joiner of release a5da3a54 would not. */
+    void removeWhenReleased(long joiner, long replaced) {
+        resources.worker.execute(succession(joiner, replaced)::watch);
+    }
+
+    private Succession succession(long joiner, long replaced) {
+        return new Succession(joiner, replaced, hosts, catalogue::state, route, resources.worker, resources.timing);
+    }
+
+    JoinGuard joinGuard() {
+        return joinGuard;
+    }
+
     private void update(HostedMembership protocol) {
         GroupRow row = state == null ? null : state.group(protocol.row().name());
         if (row != null && row.clusterId() == protocol.row().clusterId()) {
@@ -166,6 +178,7 @@ public final class Placement {
     /** Why declared groups do not exist yet, and on the hosts' leader, which groups still need a host that no longer votes. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(declarers.warnings());
+        warnings.addAll(joinGuard.warnings());
         if (root.leader() == root.id()) {
             if (!hasAlwaysBeenAlone()) {
                 warnings.addAll(mover.warnings());

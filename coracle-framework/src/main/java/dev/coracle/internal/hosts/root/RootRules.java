@@ -17,8 +17,10 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +37,10 @@ public final class RootRules extends NativeLeaderRules {
     private static final int GROUPS_PER_TIMEOUT = 32;
 
     private final Catalogue catalogue;
+    private final Supplier<Placement> placement;
 
-    public RootRules(Catalogue catalogue) {
+    public RootRules(Catalogue catalogue, Supplier<Placement> placement) {
+        this.placement = placement;
         this.catalogue = catalogue;
     }
 
@@ -59,6 +63,16 @@ public final class RootRules extends NativeLeaderRules {
         return id == ReplicaRow.hostOf(id)
                 ? super.additionRefusal(id, address, members)
                 : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaRow.MAX_HOST_ID + " for a host";
+    }
+
+    @Override
+    public CompletableFuture<String> lossRefusal(long id, long deadlineNanos) {
+        return placement.get().joinGuard().refusal(id, deadlineNanos);
+    }
+
+    @Override
+    public void onReplaced(long joiner, long replaced) {
+        placement.get().removeWhenReleased(joiner, replaced);
     }
 
     @Override

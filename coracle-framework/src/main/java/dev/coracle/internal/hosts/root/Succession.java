@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Removes the host that this one has replaced, once no group has a replica there. The join has only made it a learner, so that a
- * group that cannot change its members keeps no other group from getting its new voter. Runs on the root group's worker.
+ * Removes the host that a joiner has replaced, once no group has a replica there. The join has only made it a learner, so that a
+ * group that cannot change its members keeps no other group from getting its new voter. Runs on the root group's worker,
+ * on the joiner and on the leader that has added it.
  */
 final class Succession {
     private final long host;
@@ -28,7 +29,7 @@ final class Succession {
     private final Timing timing;
     private final CompletableFuture<Done> done = new CompletableFuture<>();
 
-    /** @param replaced 0 if this host replaces none */
+    /** @param replaced 0 if the joiner {@code host} replaces none */
     Succession(
             long host,
             long replaced,
@@ -55,7 +56,11 @@ final class Succession {
     void watch() {
         ConfState hosts = membership.get().configuration();
         // Ids ascend, so a host has replaced none that came after it.
-        if (replaced == 0 || replaced >= host || (hosts.contains(host) && !hosts.contains(replaced))) {
+        if (replaced == 0
+                || replaced >= host
+                || (hosts.contains(host)
+                        && (!hosts.contains(replaced) || hosts.voters().contains(replaced)))
+                || membership.get().table().removed().contains(host)) {
             done.complete(Done.DONE);
         } else if (hosts.contains(host)
                 && hosts.learners().contains(replaced)

@@ -34,7 +34,7 @@ class StartReadinessTest {
     }
 
     private String at(long now, ReplicaSample sample) {
-        return readiness.update(List.of(sample), HOSTS, now);
+        return readiness.update(List.of(sample), HOSTS, "", now);
     }
 
     @Test

@@ -5,10 +5,12 @@ import dev.coracle.node.HeartbeatNotes;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ public final class NodeSettings implements Cloneable {
     public boolean checkQuorum = true;
     public boolean shareCommit;
     public boolean durableCommits;
+    public Predicate<Entry> usesReserve = entry -> false;
     public String groupName = "";
     public boolean fastFailover;
     public boolean stepDownOnRemoval = true;

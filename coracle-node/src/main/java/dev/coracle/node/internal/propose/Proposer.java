@@ -93,7 +93,7 @@ public final class Proposer {
     }
 
     private void add(Request.Proposal proposal) {
-        if (!store.hasSpace() && !proposal.entry.isEmpty()) {
+        if (!store.hasSpace() && !proposal.entry.isEmpty() && !settings.usesReserve.test(proposal.entry)) {
             openRequests.fail(proposal, Failures.of(Failure.Kind.NO_SPACE, "the disk has no room for more proposals"));
             return;
         }

@@ -1,0 +1,65 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.ReplicaReport;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
+
+/**
+ * Asks hosts for the reports of their replicas, by a call that all releases answer. Thread-safe.
+ *
+ * @param own gives this host's reports by a deadline
+ */
+public record ReplicaSurvey(
+        long host,
+        LongFunction<CompletableFuture<List<ReplicaReport>>> own,
+        GroupContacts contacts,
+        Caller caller,
+        Timing timing) {
+
+    /** The reports of the hosts that have answered, by their ids and then by the cluster ids of the groups. */
+    record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
+
+        /** The reports of one group, by host. */
+        Map<Long, ReplicaReport> of(GroupRow row) {
+            Map<Long, ReplicaReport> found = new TreeMap<>();
+            hosts.forEach((id, reports) ->
+                    Optional.ofNullable(reports.get(row.clusterId())).ifPresent(report -> found.put(id, report)));
+            return found;
+        }
+    }
+
+    /** Completes within the timeout, and never fails. */
+    CompletableFuture<Answers> ask(List<Long> hosts, Duration timeout) {
+        Map<Long, Map<Long, ReplicaReport>> answers = new ConcurrentHashMap<>();
+        return CompletableFuture.allOf(hosts.stream()
+                        .map(id -> ask(id, timeout).thenAccept(reports -> answers.put(id, byClusterId(reports))))
+                        .toArray(CompletableFuture<?>[]::new))
+                .handle((all, someAreSilent) -> new Answers(answers));
+    }
+
+    private CompletableFuture<List<ReplicaReport>> ask(long id, Duration timeout) {
+        return id == host
+                ? own.apply(timing.nanoTime() + timeout.toNanos())
+                : HostStatusCall.ask(caller, 0, id, Objects.requireNonNullElse(contacts.addressOf(id), ""), timeout)
+                        .thenApply(HostStatusCall.Content::replicas);
+    }
+
+    private static Map<Long, ReplicaReport> byClusterId(List<ReplicaReport> reports) {
+        Map<Long, ReplicaReport> found = new HashMap<>();
+        reports.forEach(report -> found.put(report.status().clusterId(), report));
+        return found;
+    }
+}
