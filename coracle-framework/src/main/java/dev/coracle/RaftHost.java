@@ -356,11 +356,12 @@ public final class RaftHost implements AutoCloseable {
 
     private void backup(GroupSelection selection, OutputStream out) throws IOException, StorageException {
         // Such groups may serve while the catalogue cannot be read.
-        if (host.replicas().slots().stream()
-                .map(ReplicaSlot::row)
-                .anyMatch(row -> row != null
-                        && row.assignment() != null
-                        && selection.wanted().test(row.name()))) {
+        if (!host.root().node().hasStopped()
+                && host.replicas().slots().stream()
+                        .map(ReplicaSlot::row)
+                        .anyMatch(row -> row != null
+                                && row.assignment() != null
+                                && selection.wanted().test(row.name()))) {
             backupByClient(selection, out);
             return;
         }
