@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,13 +93,37 @@ public final class RecordingEffects<C> implements Effects<C> {
         for (String name = firstDue(end); name != null; name = firstDue(end)) {
             Timer<C> timer = Objects.requireNonNull(timers.remove(name));
             now = timer.time.isAfter(now) ? timer.time : now;
-            try {
-                machine.apply(timer.command, this);
-            } catch (CommandRefusedException refusal) {
-                // A member drops the refusal too, since nobody waits for it.
-            }
+            applyOwn(timer.command, machine);
         }
         now = end;
+    }
+
+    /**
+     * Delivers the {@link #messages} that a recipient has now, in order, and forgets them.
+     *
+     * @param receiver applies one, as in {@code command -> depot.apply(command, depotEffects)}
+     * @param sender gets those back that the receiver refuses, and applies the command of its {@code onReturned}
+     */
+    @SuppressWarnings("unchecked") // The name of a recipient stands for its type.
+    public <T> void deliver(Recipient<T> recipient, Consumer<? super T> receiver, ActiveStateMachine<C, ?> sender) {
+        for (Sent sent : messages.stream().filter(each -> each.isFor(recipient)).toList()) {
+            messages.remove(sent);
+            T command = (T) sent.command;
+            try {
+                receiver.accept(command);
+            } catch (CommandRefusedException refusal) {
+                sender.onReturned(Returned.of(recipient, command, refusal.getMessage()))
+                        .ifPresent(answer -> applyOwn(answer, sender));
+            }
+        }
+    }
+
+    private void applyOwn(C command, ActiveStateMachine<C, ?> machine) {
+        try {
+            machine.apply(command, this);
+        } catch (CommandRefusedException refusal) {
+            // A member drops the refusal too, since nobody waits for it.
+        }
     }
 
     private @Nullable String firstDue(Instant end) {
