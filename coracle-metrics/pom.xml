@@ -15,6 +15,8 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><optional>true</optional></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-junit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>test</scope></dependency>
+    <!-- Brings OpenTelemetry's SDK. -->
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-tracing-bridge-otel</artifactId><version>1.5.5</version><scope>test</scope></dependency>
     <!-- Reads Prometheus' text format. -->
     <dependency>
       <groupId>org.hawkular.agent</groupId>

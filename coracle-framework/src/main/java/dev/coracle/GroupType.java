@@ -158,9 +158,14 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return with(builder -> builder.addsNoEffects(value));
     }
 
-    /** How long a key is kept, as {@link RaftBuilder#keepKeys}. */
+    /** How long a key is kept, as {@link RaftBuilder#keepKeys}. The default is {@link RaftHostBuilder#keepKeys}. */
     public GroupType<C, R, S> keepKeys(Duration value) {
         return with(builder -> builder.keepKeys(value));
+    }
+
+    /** Hears of the requests to these groups, in place of the {@link RaftHostBuilder#requestObserver} of a host or client. */
+    public GroupType<C, R, S> requestObserver(RequestObserver value) {
+        return with(builder -> builder.requestObserver(value));
     }
 
     /** How large a command may be, as {@link RaftBuilder#maxEntryBytes}. */

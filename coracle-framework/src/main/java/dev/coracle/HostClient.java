@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.backup.GroupSelection;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
@@ -67,6 +68,7 @@ public final class HostClient implements AutoCloseable {
         private String clusterName = "";
         private @Nullable ChannelCredentials credentials;
         private @Nullable Executor callbackExecutor;
+        private @Nullable RequestObserver requestObserver;
         private Duration requestTimeout = Duration.ofSeconds(5);
         private boolean repeatLostQueries = true;
         private long maxPendingBytes = 64 << 20;
@@ -126,6 +128,12 @@ public final class HostClient implements AutoCloseable {
             return this;
         }
 
+        /** Hears of each command and query, for traces. By default nobody does. */
+        public Builder requestObserver(RequestObserver value) {
+            requestObserver = new GuardedRequestObserver(value);
+            return this;
+        }
+
         /**
          * How many bytes of requests may be under way to all groups together. One group gets a quarter of what the others leave.
          * Default 64 MiB; raised to 16 times the largest {@link GroupType#maxEntryBytes} in use.
@@ -181,7 +189,7 @@ public final class HostClient implements AutoCloseable {
                 worker);
         rootRequests = new PendingRequests(root, MAX_OPERATOR_BYTES, timeout);
         calls = new OperatorCalls(root.cluster(), caller, worker, root, timeout);
-        groups = new GroupClients(root, worker, builder.maxPendingBytes, timeout);
+        groups = new GroupClients(root, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
         administration = new GroupAdministration(calls, groups, caller);
         placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;

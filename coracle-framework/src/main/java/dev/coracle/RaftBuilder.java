@@ -6,12 +6,14 @@ import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.GuardedObserver;
+import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.process.ProcessEngine;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TopicPublisher;
+import dev.coracle.internal.settings.UnusedSettings;
 import dev.coracle.internal.world.RealThreads;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
@@ -25,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -590,6 +593,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
                 value,
                 "must be from a millisecond to 365 days");
         settings.keepKeys = value;
+        settings.keepKeysGiven = true;
         return this;
     }
 
@@ -668,6 +672,17 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
+    /** Hears of each command, query and read that is made through this member, for traces. By default nobody does. */
+    public RaftBuilder<C, R, S> requestObserver(RequestObserver value) {
+        settings.requestObserver = new GuardedRequestObserver(value);
+        return this;
+    }
+
+    /** That observer, for a library such as the store, which reports several requests as one. */
+    public Optional<RequestObserver> requestObserver() {
+        return Optional.ofNullable(settings.requestObserver);
+    }
+
     /** Encrypts everything between the members; by default nothing is. With client certificates asked for, both ways. */
     public RaftBuilder<C, R, S> tls(ServerCredentials server, ChannelCredentials channel) {
         settings.serverCredentials = Objects.requireNonNull(server, "server");
@@ -726,6 +741,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         Settings<C, R, S> checked = settings.copy();
         checked.applied = observer;
         checked.check();
+        UnusedSettings.log(UnusedSettings.ofMember(checked));
         if (checked.isOnDisk() || checked.hasEffects()) {
             // It must not adopt the dialect of a cluster that it joins.
             checked.dialect = Dialect.NATIVE;

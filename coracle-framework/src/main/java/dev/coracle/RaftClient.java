@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.Once;
+import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.OperatorCalls;
@@ -9,6 +10,7 @@ import dev.coracle.internal.client.StoreCaller;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
@@ -16,11 +18,13 @@ import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -60,6 +64,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private ClusterKind kind = ClusterKind.APPLICATION;
         private @Nullable ChannelCredentials credentials;
         private @Nullable Executor callbackExecutor;
+        private @Nullable RequestObserver requestObserver;
         private Duration requestTimeout = Duration.ofSeconds(5);
         private boolean repeatLostQueries = true;
         private int maxEntryBytes = 1 << 20;
@@ -135,6 +140,17 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public Builder<C, R> callbackExecutor(Executor value) {
             callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
             return this;
+        }
+
+        /** Hears of each command and query, for traces. By default nobody does. */
+        public Builder<C, R> requestObserver(RequestObserver value) {
+            requestObserver = new GuardedRequestObserver(value);
+            return this;
+        }
+
+        /** That observer, for a library such as the store, which reports several requests as one. */
+        public Optional<RequestObserver> requestObserver() {
+            return Optional.ofNullable(requestObserver);
         }
 
         /** How large a command may be: as the members' {@link RaftBuilder#maxEntryBytes}. Greater than 0, default 1 MiB. */
@@ -252,7 +268,12 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         world.random()::nextLong,
                         builder.maxEntryBytes,
                         setting -> setting),
-                new PendingRequests(origin, builder.maxPendingBytes, builder.requestTimeout),
+                new PendingRequests(
+                        origin,
+                        builder.maxPendingBytes,
+                        ByteBudget.Share.UNLIMITED,
+                        builder.requestTimeout,
+                        new RequestTraces(builder.requestObserver, "")),
                 VersionGate.ofClient(origin.route(), origin.cluster()::id));
     }
 

@@ -320,6 +320,16 @@ public final class RaftHost implements AutoCloseable {
         return root.applicationVersion();
     }
 
+    /** The lowest application version of all hosts, as {@link Raft#lowestApplicationVersion}. */
+    public int lowestApplicationVersion() {
+        return root.lowestApplicationVersion();
+    }
+
+    /** The {@link RaftHostBuilder#requestObserver}, for a library such as the store, which reports several requests as one. */
+    public Optional<RequestObserver> requestObserver() {
+        return Optional.ofNullable(host.root().settings().requestObserver);
+    }
+
     /** Asks all hosts, and tells where the groups run and what is being moved. */
     public CompletableFuture<PlacementStatus> placement() {
         return host.placement();

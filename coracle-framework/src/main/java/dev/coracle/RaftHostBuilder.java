@@ -12,6 +12,7 @@ import dev.coracle.internal.hosts.Declarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.settings.UnusedSettings;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import io.grpc.ChannelCredentials;
@@ -271,6 +272,18 @@ public final class RaftHostBuilder {
         return this;
     }
 
+    /** Hears of the requests through this host's clients and replicas. See {@link RaftBuilder#requestObserver(RequestObserver)}. */
+    public RaftHostBuilder requestObserver(RequestObserver value) {
+        root.requestObserver(value);
+        return this;
+    }
+
+    /** How long a key is kept in groups whose types have no {@link GroupType#keepKeys} of their own. See {@link RaftBuilder#keepKeys}. */
+    public RaftHostBuilder keepKeys(Duration value) {
+        root.keepKeys(value);
+        return this;
+    }
+
     /** Encrypts all connections. See {@link RaftBuilder#tls(ServerCredentials, ChannelCredentials)}. */
     public RaftHostBuilder tls(ServerCredentials server, ChannelCredentials channel) {
         root.tls(server, channel);
@@ -310,12 +323,14 @@ public final class RaftHostBuilder {
             checked.heartbeatTicks = 2;
         }
         check(checked);
+        UnusedSettings unused = new UnusedSettings(checked);
         RunningHost host = RunningHost.start(
                 checked,
                 declarations,
-                (type, group) -> newReplica(type, group, checked, world),
+                (type, group) -> unused.note(newReplica(type, group, checked, world)),
                 RaftHost::startService,
                 world);
+        UnusedSettings.log(unused.ofHost());
         return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations, world);
     }
 

@@ -7,11 +7,13 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
+import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.client.RemoteCluster;
+import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.facade.ProcessNames;
 import dev.coracle.store.internal.member.HostedCluster;
@@ -117,9 +119,14 @@ public interface Store extends AutoCloseable {
                     Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             member.accept(builder);
             machine.configure(builder);
+            RequestObserver observer = builder.requestObserver().orElse(null);
+            if (observer != null) {
+                builder.requestObserver(TracedCall.REQUESTS);
+            }
             World own = StoreMember.reserved(actual);
             return open(
                     new StoreMember(builder.start(own), machine, own),
+                    observer,
                     actual,
                     () -> CompletableFuture.completedFuture(true));
         }
@@ -134,6 +141,7 @@ public interface Store extends AutoCloseable {
         public Store on(RaftHost host) {
             return open(
                     new HostedCluster(host),
+                    host.requestObserver().orElse(null),
                     world == null ? World.real() : world,
                     () -> CompletableFuture.completedFuture(true));
         }
@@ -148,15 +156,23 @@ public interface Store extends AutoCloseable {
             RaftClient.Builder<Request, Reply> builder =
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
+            RequestObserver observer = builder.requestObserver().orElse(null);
+            if (observer != null) {
+                builder.requestObserver(TracedCall.REQUESTS);
+            }
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
             RaftClient<Request, Reply> opened = builder.open(StoreMember.reserved(actual));
-            return open(new RemoteCluster(opened), actual, opened::checkAdministrator);
+            return open(new RemoteCluster(opened), observer, actual, opened::checkAdministrator);
         }
 
-        private Store open(Cluster cluster, World actual, Supplier<CompletableFuture<?>> roleCheck) {
+        private Store open(
+                Cluster cluster,
+                @Nullable RequestObserver observer,
+                World actual,
+                Supplier<CompletableFuture<?>> roleCheck) {
             String name = Objects.requireNonNullElseGet(
                     processName, () -> world == null ? ProcessNames.ofThisProcess() : ProcessNames.UNNAMED);
-            return new DefaultStore(cluster, actual, leaseTtl, requestTimeout, name, roleCheck);
+            return new DefaultStore(cluster, actual, leaseTtl, requestTimeout, name, roleCheck, observer);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Member;
 import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
 import dev.coracle.World;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.catalogue.GroupNames;
@@ -14,6 +15,7 @@ import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.route.RemoteRoute;
@@ -102,6 +104,7 @@ public final class GroupClients {
     private final ClientOrigin root;
     private final RequestTimer timer;
     private final Duration timeout;
+    private final @Nullable RequestObserver observer;
     private final ByteBudget bytes;
     private final ByteBudget calls = new ByteBudget(MAX_CALLS * RemoteRoute.Limit.CALL_UNITS);
 
@@ -112,7 +115,13 @@ public final class GroupClients {
     private final Deque<WeakReference<RemoteRoute>> former = new ArrayDeque<>();
 
     /** @param root has the route to the hosts' root group */
-    public GroupClients(ClientOrigin root, World.Worker worker, long maxPendingBytes, Duration timeout) {
+    public GroupClients(
+            ClientOrigin root,
+            World.Worker worker,
+            long maxPendingBytes,
+            Duration timeout,
+            @Nullable RequestObserver observer) {
+        this.observer = observer;
         this.root = root;
         this.timeout = timeout;
         timer = new RequestTimer(worker);
@@ -128,7 +137,7 @@ public final class GroupClients {
     PendingRequests forOperator(GroupRow row) {
         ExpectedGroup any = new ExpectedGroup(row.name(), row.traits().type(), Kinds.NONE, "", 0);
         synchronized (groups) {
-            return current(any, 0, known -> known.precedes(row)).requests;
+            return current(any, 0, RequestTraces.NONE, known -> known.precedes(row)).requests;
         }
     }
 
@@ -155,16 +164,21 @@ public final class GroupClients {
     private Group group(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
         ExpectedGroup expected = new ExpectedGroup(name, type.name(), type.template().kind, set, shards);
         synchronized (groups) {
-            return current(expected, type.template().maxEntryBytes, known -> false);
+            return current(
+                    expected,
+                    type.template().maxEntryBytes,
+                    new RequestTraces(type.template().requestObserverOr(observer), name),
+                    known -> false);
         }
     }
 
     /** The way to a deleted group stays with those who have it. */
-    private Group current(ExpectedGroup expected, long maxEntryBytes, Predicate<GroupLocator> isOutdated) {
+    private Group current(
+            ExpectedGroup expected, long maxEntryBytes, RequestTraces traces, Predicate<GroupLocator> isOutdated) {
         Group known = groups.get(expected);
         if (known == null || known.locator.isDeleted() || isOutdated.test(known.locator)) {
             Optional.ofNullable(known).ifPresent(this::retire);
-            known = newGroup(expected, maxEntryBytes);
+            known = newGroup(expected, maxEntryBytes, traces);
             groups.put(expected, known);
         }
         return known;
@@ -191,7 +205,7 @@ public final class GroupClients {
         former.add(new WeakReference<>(group.route));
     }
 
-    private Group newGroup(ExpectedGroup expected, long maxEntryBytes) {
+    private Group newGroup(ExpectedGroup expected, long maxEntryBytes, RequestTraces traces) {
         Sender sender = root.peers.sender;
         ParkedAttempts parked = new ParkedAttempts();
         GroupLocator locator = new GroupLocator(expected, root.cluster(), root.peers, root.lookups, parked);
@@ -205,7 +219,8 @@ public final class GroupClients {
                 new Origin(route, locator, root.callbacks),
                 Long.MAX_VALUE,
                 bytes.open(maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
-                timeout);
+                timeout,
+                traces);
         return new Group(locator, route, requests, VersionGate.ofClient(route, root.cluster()::id));
     }
 

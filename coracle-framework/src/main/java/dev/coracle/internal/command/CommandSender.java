@@ -3,6 +3,7 @@ package dev.coracle.internal.command;
 import dev.coracle.Applied;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.RequestObserver;
 import dev.coracle.SessionId;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.Replies;
@@ -99,7 +100,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
-            return requests.failed(requests.exception(refusal));
+            return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
         Needs needed = options.needs.apply(command);
         return send(task.apply(options.format.wrap(bytes), needed), needed, bytes.length, timeout);
@@ -116,7 +117,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
             refusal = tooLarge("command and key", bytes.length + key.length);
         }
         if (refusal != null) {
-            return requests.failed(requests.exception(refusal));
+            return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
         Needs needed = options.needs.apply(command).withKey();
         byte[] data = new EffectEntry.Keyed(0, key, bytes).encode();
@@ -126,7 +127,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
     private <T extends @Nullable Object> CompletableFuture<T> send(
             LeaderTask<T> proposal, Needs needed, int bytes, Duration timeout) {
         if (needed.version().isNone()) {
-            return requests.send(proposal, bytes, timeout);
+            return requests.send(requests.route(), proposal, bytes, timeout);
         }
         long deadlineNanos = requests.deadline(timeout);
         Promise<T> promise = requests.newPromise();
@@ -136,7 +137,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                     needed.version(),
                     deadlineNanos,
                     pending,
-                    new Attempt<>(requests.route(), proposal, deadlineNanos, pending)::begin);
+                    new Attempt<>(requests.route(), proposal, deadlineNanos, pending).tracedBy(pending)::begin);
         }
         return promise;
     }
@@ -148,7 +149,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
     public CompletableFuture<R> query(Route route, C query, Duration timeout, boolean mayWait) {
         byte[] bytes = options.commands.encode(query);
         return bytes.length > options.maxEntryBytes
-                ? requests.failed(requests.exception(tooLarge("command", bytes.length)))
+                ? requests.failed(RequestObserver.Kind.QUERY, requests.exception(tooLarge("command", bytes.length)))
                 : requests.send(route, new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
     }
 
@@ -186,6 +187,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                             new OpenSessionTask(options.nonces.get()),
                             requests.deadline(timeout()),
                             opened)
+                    .tracedBy(pending)
                     .begin();
         }
         return promise;
@@ -204,7 +206,8 @@ public final class CommandSender<C, R extends @Nullable Object> {
         byte[] bytes = options.commands.encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
-            return requests.failed(requests.exception(refusal, window.mayBeUsed(window.next())));
+            return requests.failed(
+                    RequestObserver.Kind.COMMAND, requests.exception(refusal, window.mayBeUsed(window.next())));
         }
         Needs needed = options.needs.apply(command);
         long deadlineNanos = requests.deadline(timeout);
@@ -241,7 +244,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 needed.version(),
                 deadlineNanos,
                 reply,
-                new Attempt<>(requests.route(), proposal, deadlineNanos, reply)::begin);
+                new Attempt<>(requests.route(), proposal, deadlineNanos, reply).tracedBy(pending)::begin);
         return promise;
     }
 }

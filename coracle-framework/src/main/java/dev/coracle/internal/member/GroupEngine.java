@@ -1,5 +1,6 @@
 package dev.coracle.internal.member;
 
+import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
@@ -32,6 +33,7 @@ import dev.coracle.internal.request.MemberRoute;
 import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.route.LocalCaller;
@@ -147,7 +149,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 new MemberOrigin(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
                 settings.maxPendingBytes,
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
-                settings.requestTimeout);
+                settings.requestTimeout,
+                settings.isHost() ? RequestTraces.NONE : new RequestTraces(settings.requestObserver, settings.group));
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
         effects = new GroupEffects(
                 settings, rules, replica::required, resources, node, context, view, gate, this::taskContext);
@@ -219,8 +222,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     public CompletableFuture<R> query(C question, Duration timeout, boolean mayWait) {
         return context.identity().dialect() == Dialect.NATIVE
                 ? commands.query(queryRoute, question, timeout, mayWait)
-                : requests.failed(requests.exception(
-                        Replies.refused("a cluster of raft-rs's dialect has no queries; use read instead")));
+                : requests.failed(
+                        RequestObserver.Kind.QUERY,
+                        requests.exception(
+                                Replies.refused("a cluster of raft-rs's dialect has no queries; use read instead")));
     }
 
     private Replica<C, R> newReplica(LogFormat format) {

@@ -53,6 +53,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     private long tryDeadlineNanos;
     private int refusals;
+    private RequestTraces.@Nullable Started trace;
     private @Nullable Failure lastFailure;
 
     /** The last failure with an unknown outcome. Once it is set, only the log can prove the task had no effect. */
@@ -66,6 +67,19 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         this.reply = reply;
         this.tryTimeoutNanos = task.hasTryTimeout() ? route.firstTryNanos() : Long.MAX_VALUE;
         this.tryDeadlineNanos = deadlineNanos;
+    }
+
+    /** Reports the tries to a request's trace, if it has one. Called before the first try. */
+    public Attempt<T> tracedBy(PendingRequests.Request<?> request) {
+        trace = request.trace;
+        return this;
+    }
+
+    /** Notes which leader gets the current try; 0 if that is unknown. */
+    public void onLeader(long leader) {
+        if (trace != null) {
+            trace.onLeader(leader);
+        }
     }
 
     /** A number that is unique on the route. Later attempts have higher numbers. */
@@ -88,6 +102,9 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
             failed(route.notRunning());
         } else {
             try {
+                if (trace != null && lastFailure != null) {
+                    trace.onRetry(lastFailure);
+                }
                 route.send(this, lastTry ? leftNanos : tryTimeoutNanos);
             } catch (RuntimeException | Error e) {
                 // The thread may be a timer or the network, whose handling of the error knows nothing of this request.

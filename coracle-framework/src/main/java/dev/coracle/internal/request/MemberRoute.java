@@ -78,6 +78,7 @@ public final class MemberRoute extends Route {
         }
 
         long leader = local.node().view().leader();
+        attempt.onLeader(leader);
         if (leader == node.id() || leader == RawNode.NONE) {
             // Without a leader, the node holds the request until one is elected.
             attempt.task().perform(local, attempt.tryDeadlineNanos(), attempt);

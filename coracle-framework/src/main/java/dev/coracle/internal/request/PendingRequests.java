@@ -2,6 +2,7 @@ package dev.coracle.internal.request;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Replies;
@@ -29,6 +30,7 @@ public final class PendingRequests {
     private final long maxPendingBytes;
     private final ByteBudget.Share share;
     private final Duration timeout;
+    private final RequestTraces traces;
 
     private final Consumer<RaftException.Kind> countFailedCommand;
     private final Consumer<RaftException.Kind> countFailedRead;
@@ -36,11 +38,17 @@ public final class PendingRequests {
     private final AtomicLong pendingBytes = new AtomicLong();
 
     public PendingRequests(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
-        this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout);
+        this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout, RequestTraces.NONE);
     }
 
     /** Admits a request only if {@code share}, too, has room for it. */
-    public PendingRequests(RequestOrigin origin, long maxPendingBytes, ByteBudget.Share share, Duration timeout) {
+    public PendingRequests(
+            RequestOrigin origin,
+            long maxPendingBytes,
+            ByteBudget.Share share,
+            Duration timeout,
+            RequestTraces traces) {
+        this.traces = traces;
         this.origin = origin;
         this.share = share;
         this.maxPendingBytes = maxPendingBytes;
@@ -61,7 +69,13 @@ public final class PendingRequests {
         return origin.route();
     }
 
-    public <T extends @Nullable Object> CompletableFuture<T> failed(RaftException exception) {
+    /** Refuses a request of the application before it is admitted. */
+    public <T extends @Nullable Object> CompletableFuture<T> failed(
+            RequestObserver.Kind kind, RaftException exception) {
+        RequestTraces.Started trace = traces.start(kind);
+        if (trace != null) {
+            trace.end(exception.kind().name(), origin);
+        }
         origin.commandFailed(exception.kind());
         Promise<T> promise = origin.newPromise();
         promise.completeExceptionally(exception);
@@ -70,18 +84,28 @@ public final class PendingRequests {
 
     /** Sends a task to the leader, unless too many bytes are pending. */
     public <T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<T> task, int bytes, Duration timeout) {
-        return send(origin.route(), task, bytes, timeout);
+        return send(origin.route(), task, bytes, timeout, RequestTraces.NONE);
     }
 
-    /** The same on another route of this origin. */
+    /** The same for a command or query of the application, which is traced, on any route of this origin. */
     public <T extends @Nullable Object> CompletableFuture<T> send(
             Route route, LeaderTask<T> task, int bytes, Duration timeout) {
+        return send(route, task, bytes, timeout, traces);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> send(
+            Route route, LeaderTask<T> task, int bytes, Duration timeout, RequestTraces tracing) {
         long timeoutNanos = nanosOf(timeout);
         Promise<T> promise = origin.newPromise();
         Request<T> pending = new Request<>(
-                promise, REQUEST_OVERHEAD_BYTES + bytes, task.isReadOnly() ? countFailedRead : countFailedCommand);
+                promise,
+                REQUEST_OVERHEAD_BYTES + bytes,
+                task.isReadOnly() ? countFailedRead : countFailedCommand,
+                tracing.start(task.isReadOnly() ? RequestObserver.Kind.QUERY : RequestObserver.Kind.COMMAND));
         if (pending.tryAdmit()) {
-            new Attempt<>(route, task, route.nanoTime() + timeoutNanos, pending).begin(timeoutNanos);
+            new Attempt<>(route, task, route.nanoTime() + timeoutNanos, pending)
+                    .tracedBy(pending)
+                    .begin(timeoutNanos);
         }
         return promise;
     }
@@ -114,15 +138,20 @@ public final class PendingRequests {
     }
 
     public <T extends @Nullable Object> Request<T> newRequest(Promise<T> promise, int bytes) {
-        return new Request<>(promise, bytes, kind -> {});
+        return new Request<>(promise, bytes, kind -> {}, null);
     }
 
     public <T extends @Nullable Object> Request<T> newRead(Promise<T> promise) {
-        return new Request<>(promise, REQUEST_OVERHEAD_BYTES, countFailedRead);
+        return new Request<>(
+                promise, REQUEST_OVERHEAD_BYTES, countFailedRead, traces.start(RequestObserver.Kind.QUERY));
     }
 
     public <T extends @Nullable Object> Request<T> newCommand(Promise<T> promise, int commandBytes) {
-        return new Request<>(promise, REQUEST_OVERHEAD_BYTES + commandBytes, countFailedCommand);
+        return new Request<>(
+                promise,
+                REQUEST_OVERHEAD_BYTES + commandBytes,
+                countFailedCommand,
+                traces.start(RequestObserver.Kind.COMMAND));
     }
 
     public RaftException exception(Failure failure) {
@@ -175,6 +204,7 @@ public final class PendingRequests {
 
     /** One request. Its bytes count as pending from admission until it completes its promise. */
     public final class Request<T extends @Nullable Object> implements Reply<T> {
+        final RequestTraces.@Nullable Started trace;
         private final Promise<T> promise;
         private final int bytes;
         private final Consumer<RaftException.Kind> onFailure;
@@ -182,7 +212,12 @@ public final class PendingRequests {
         /** Whether the request holds bytes of the share. Set before the request is handed to another thread. */
         private boolean admitted;
 
-        Request(Promise<T> promise, int bytes, Consumer<RaftException.Kind> onFailure) {
+        Request(
+                Promise<T> promise,
+                int bytes,
+                Consumer<RaftException.Kind> onFailure,
+                RequestTraces.@Nullable Started trace) {
+            this.trace = trace;
             this.promise = promise;
             this.bytes = bytes;
             this.onFailure = onFailure;
@@ -211,17 +246,20 @@ public final class PendingRequests {
                     Failure.Kind.OVERLOADED, "requests of " + (total - bytes) + " bytes are pending, " + limit);
         }
 
-        private void release() {
+        private void end(String outcome) {
             pendingBytes.addAndGet(-bytes);
             if (admitted) {
                 admitted = false;
                 share.release(bytes);
             }
+            if (trace != null) {
+                trace.end(outcome, origin);
+            }
         }
 
         @Override
         public void done(T result) {
-            release();
+            end(RequestObserver.Trace.OK);
             promise.answer(result);
         }
 
@@ -231,7 +269,7 @@ public final class PendingRequests {
         }
 
         public void fail(RaftException exception) {
-            release();
+            end(exception.kind().name());
             onFailure.accept(exception.kind());
             promise.fail(exception);
         }
@@ -254,7 +292,7 @@ public final class PendingRequests {
 
         /** Fails the request because its query threw. The member keeps running. */
         public void threw(ApplicationCode.FailedException failure) {
-            release();
+            end(RaftException.Kind.APPLICATION.name());
             promise.fail(new RaftException(
                     RaftException.Kind.APPLICATION,
                     RaftException.Certainty.NOT_DONE,

@@ -66,6 +66,7 @@ final class Try extends PendingCalls.Call {
         long leftNanos = attempt.deadlineNanos() - sentNanos;
         // Without relaying, a member of any version says at once that it no longer leads.
         boolean relays = destination.relays();
+        attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
                 ? TaskCalls.send(target.caller, target.clusterId, peer.address, task, relays, leftNanos)
                 : TaskCalls.sendToHost(target.caller, target.clusterId, peer.address, task, relays, leftNanos);
@@ -107,6 +108,9 @@ final class Try extends PendingCalls.Call {
             target.report = null;
         }
         if (failure == null) {
+            if (wrapper != null) {
+                attempt.onLeader(wrapper.leader());
+            }
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
             // The relay has lost its own call to the leader.

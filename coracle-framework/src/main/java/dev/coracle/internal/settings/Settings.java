@@ -6,6 +6,7 @@ import dev.coracle.EntryFormatter;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.Member;
 import dev.coracle.RaftListener;
+import dev.coracle.RequestObserver;
 import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.ActiveStateMachine;
@@ -150,6 +151,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public List<EntryName> skippedEntries = List.of();
 
     public StorageObserver storageObserver = StorageObserver.NONE;
+    public @Nullable RequestObserver requestObserver;
 
     public List<RaftListener> listeners = new ArrayList<>();
     public boolean daemonThreads = true;
@@ -177,6 +179,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public String leaderZone = "";
 
     public Duration keepKeys = Duration.ofMinutes(10);
+    public boolean keepKeysGiven;
 
     /** Refuses commands before they enter the log. */
     public Consumer<? super C> commandCheck = command -> {};
@@ -223,7 +226,14 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         replica.repeatLostQueries = host.repeatLostQueries;
         replica.storageObserver = host.storageObserver;
         replica.publishers = host.publishers;
+        replica.requestObserver = requestObserverOr(host.requestObserver);
+        replica.keepKeys = keepKeysGiven ? keepKeys : host.keepKeys;
         return replica;
+    }
+
+    /** The observer of this type, or else that of its host or client. */
+    public @Nullable RequestObserver requestObserverOr(@Nullable RequestObserver shared) {
+        return requestObserver == null ? shared : requestObserver;
     }
 
     /** A setting's name in error messages. */

@@ -28,6 +28,7 @@ import dev.coracle.internal.request.ForeignLeaders;
 import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.route.Peers;
@@ -271,7 +272,8 @@ public final class ReplicaFactory {
                         new OwnOrigin(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
                         host.budgets.openPending(type.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
-                        host.requestTimeout),
+                        host.requestTimeout,
+                        new RequestTraces(type.requestObserverOr(host.requestObserver), slot.name())),
                 VersionGate.ofClient(route, () -> 0),
                 newRandom().nextLong());
     }

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.RequestObserver;
 import dev.coracle.store.Event;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Lease;
@@ -24,8 +25,10 @@ public final class ClusterKeys implements Keys {
     private final Requests requests;
     private final Watches watches;
     private final boolean forApplication;
+    private final CallTraces traces;
 
-    private ClusterKeys(Requests requests, Watches watches, boolean forApplication) {
+    private ClusterKeys(Requests requests, Watches watches, boolean forApplication, CallTraces traces) {
+        this.traces = traces;
         this.requests = requests;
         this.watches = watches;
         this.forApplication = forApplication;
@@ -33,12 +36,17 @@ public final class ClusterKeys implements Keys {
 
     /** Keys whose futures may get callbacks that block. */
     public static Keys forApplication(Requests requests, Watches watches) {
-        return new ClusterKeys(requests, watches, true);
+        return new ClusterKeys(requests, watches, true, requests.traces());
     }
 
     /** Keys whose futures complete on the store's own threads. */
     public static Keys forStructures(Requests requests, Watches watches) {
-        return new ClusterKeys(requests, watches, false);
+        return new ClusterKeys(requests, watches, false, requests.traces());
+    }
+
+    /** The same without traces, for the many reads of a list of locks, which a status page repeats. */
+    public static Keys forDirectory(Requests requests, Watches watches) {
+        return new ClusterKeys(requests, watches, false, new CallTraces(null, requests.scheduler()));
     }
 
     private <T, R> CompletableFuture<R> result(CompletableFuture<T> reply, Function<T, R> function) {
@@ -49,8 +57,10 @@ public final class ClusterKeys implements Keys {
     @Override
     public CompletableFuture<Result.Get> get(Op.Get get) {
         return get.sort() == Op.Get.Sort.KEY && !get.descending()
-                ? result(PagedRead.of(requests, get), PagedRead.Content::result)
-                : only(requests.ask(new Request.Read(Op.all(get))), Result.Get.class);
+                ? result(
+                        traces.of(RequestObserver.Kind.QUERY, () -> PagedRead.of(requests, get)),
+                        PagedRead.Content::result)
+                : only(ask(new Request.Read(Op.all(get))), Result.Get.class);
     }
 
     @Override
@@ -72,7 +82,7 @@ public final class ClusterKeys implements Keys {
             return CompletableFuture.failedFuture(refusal);
         }
         return result(
-                Validation.mayWrite(txn) ? write(txn) : requests.ask(new Request.Read(txn)),
+                Validation.mayWrite(txn) ? write(txn) : ask(new Request.Read(txn)),
                 reply -> ((Reply.Ran) reply).result());
     }
 
@@ -81,7 +91,11 @@ public final class ClusterKeys implements Keys {
     }
 
     private CompletableFuture<Reply> once(Request.Command command) {
-        return requests.once(command, requests.timeout());
+        return traces.of(RequestObserver.Kind.COMMAND, () -> requests.once(command, requests.timeout()));
+    }
+
+    private CompletableFuture<Reply> ask(Request.Question question) {
+        return traces.of(RequestObserver.Kind.QUERY, () -> requests.ask(question));
     }
 
     private <T extends Result> CompletableFuture<T> only(CompletableFuture<Reply> ran, Class<T> type) {
@@ -111,7 +125,7 @@ public final class ClusterKeys implements Keys {
 
     @Override
     public CompletableFuture<Lease> lease(long lease) {
-        return result(requests.ask(new Request.Inspect(lease, true)), ClusterKeys::leaseOf);
+        return result(ask(new Request.Inspect(lease, true)), ClusterKeys::leaseOf);
     }
 
     private static long revisionOf(Reply reply) {

@@ -2,6 +2,7 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,10 +32,12 @@ public final class Requests {
     private final SessionPool sessions;
     private final Quota quota;
     private final Polls polls;
+    private final CallTraces traces;
     private final AtomicLong nextWarningNanos;
     private volatile boolean closed;
 
-    public Requests(Cluster cluster, Scheduler scheduler, Duration timeout) {
+    public Requests(Cluster cluster, Scheduler scheduler, Duration timeout, @Nullable RequestObserver observer) {
+        traces = new CallTraces(observer, scheduler);
         this.cluster = cluster;
         this.scheduler = scheduler;
         this.timeout = timeout;
@@ -74,6 +78,10 @@ public final class Requests {
     /** Asks beside the quota, for the few questions on which the holds of this process depend. */
     public CompletableFuture<Reply> check(Request.Question question, Duration limit) {
         return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
+    }
+
+    public CallTraces traces() {
+        return traces;
     }
 
     public Polls polls() {

@@ -249,6 +249,7 @@ public final class Scheduler implements AutoCloseable {
 
     /** A step that runs at most once. Its own methods allocate nothing. */
     private abstract class Step extends IntrusiveList.Link<Step> {
+        final @Nullable TracedCall call = TracedCall.current();
         private final Consumer<Throwable> onError;
         private boolean begun;
 
@@ -297,7 +298,12 @@ public final class Scheduler implements AutoCloseable {
         public void run() {
             try {
                 if (maybeBegin()) {
-                    action.run();
+                    TracedCall former = TracedCall.swap(call);
+                    try {
+                        action.run();
+                    } finally {
+                        TracedCall.swap(former);
+                    }
                     forget(this);
                 }
             } catch (Throwable error) {
@@ -332,7 +338,12 @@ public final class Scheduler implements AutoCloseable {
         private boolean run(T value, @Nullable Throwable failure) {
             try {
                 if (maybeBegin()) {
-                    action.accept(value, failure);
+                    TracedCall former = TracedCall.swap(call);
+                    try {
+                        action.accept(value, failure);
+                    } finally {
+                        TracedCall.swap(former);
+                    }
                     forget(this);
                 }
             } catch (Throwable error) {

@@ -3,9 +3,12 @@ package dev.coracle.store.internal.facade;
 import dev.coracle.RaftException;
 import dev.coracle.store.internal.client.ApplicationFuture;
 import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.client.TracedCall;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An asynchronous call that goes on with the application's code after a request, such as a codec. That code may block or throw,
@@ -16,6 +19,7 @@ final class Continuation<R> {
     final ApplicationFuture<R> result;
 
     private final Scheduler scheduler;
+    private final @Nullable TracedCall traced = TracedCall.current();
 
     Continuation(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -40,6 +44,11 @@ final class Continuation<R> {
                     }
                 },
                 thrown -> result.publish(CompletableFuture.failedFuture(RaftException.of(thrown))));
+    }
+
+    /** Makes a request as a part of this call. */
+    <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
+        return TracedCall.within(traced, request);
     }
 
     private <T> void run(Consumer<T> step, T answer) {

@@ -2,6 +2,7 @@ package dev.coracle.store.internal.facade;
 
 import dev.coracle.Codec;
 import dev.coracle.Raft;
+import dev.coracle.RequestObserver;
 import dev.coracle.World;
 import dev.coracle.store.Counter;
 import dev.coracle.store.Election;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Assembles a {@link Store} on a member or a client, and closes its parts in order. */
 public final class DefaultStore implements Store {
@@ -60,7 +62,8 @@ public final class DefaultStore implements Store {
                 leaseTtl,
                 requestTimeout,
                 ProcessNames.UNNAMED,
-                () -> CompletableFuture.completedFuture(true));
+                () -> CompletableFuture.completedFuture(true),
+                null);
     }
 
     /** @param roleCheck fails unless the members let this process administer the cluster */
@@ -70,16 +73,17 @@ public final class DefaultStore implements Store {
             Duration leaseTtl,
             Duration requestTimeout,
             String processName,
-            Supplier<CompletableFuture<?>> roleCheck) {
+            Supplier<CompletableFuture<?>> roleCheck,
+            @Nullable RequestObserver observer) {
         this.cluster = cluster;
         scheduler = new Scheduler(world);
-        requests = new Requests(cluster, scheduler, requestTimeout);
+        requests = new Requests(cluster, scheduler, requestTimeout, observer);
         watches = new Watches(requests, scheduler.callbacks());
         keys = ClusterKeys.forStructures(requests, watches);
         applicationKeys = ClusterKeys.forApplication(requests, watches);
         keeper = new LeaseKeeper(requests, cluster, world.clock(), leaseTtl, processName);
         locks = new Locks(requests, scheduler, keeper);
-        directory = new QueueDirectory(keys, roleCheck, scheduler, keeper);
+        directory = new QueueDirectory(ClusterKeys.forDirectory(requests, watches), roleCheck, scheduler, keeper);
     }
 
     /** The member or the client below this store. */
@@ -124,7 +128,7 @@ public final class DefaultStore implements Store {
 
     @Override
     public <V> StoreMap<V> map(String name, Codec<V> values) {
-        return new KeyMap<>(name, values, keys, watches, scheduler, requests.timeout());
+        return new KeyMap<>(name, values, keys, watches, scheduler, requests.timeout(), requests.traces());
     }
 
     @Override
@@ -149,13 +153,18 @@ public final class DefaultStore implements Store {
 
     @Override
     public StoreStatus status() {
-        return ((Reply.Status) scheduler.join(requests.ask(new Request.Status()))).status();
+        return ((Reply.Status) scheduler.join(
+                        requests.traces().of(RequestObserver.Kind.QUERY, () -> requests.ask(new Request.Status()))))
+                .status();
     }
 
     @Override
     public void setLimits(StoreLimits limits) {
         Objects.requireNonNull(limits, "limits");
-        var unused = scheduler.join(requests.once(new Request.SetLimits(limits), requests.timeout()));
+        var unused = scheduler.join(requests.traces()
+                .of(
+                        RequestObserver.Kind.COMMAND,
+                        () -> requests.once(new Request.SetLimits(limits), requests.timeout())));
     }
 
     @Override

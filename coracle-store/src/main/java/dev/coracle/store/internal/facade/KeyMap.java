@@ -3,6 +3,7 @@ package dev.coracle.store.internal.facade;
 import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
@@ -12,6 +13,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.Watch;
+import dev.coracle.store.internal.client.CallTraces;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.client.Watches;
@@ -37,8 +39,17 @@ final class KeyMap<V> implements StoreMap<V> {
     private final Watches watches;
     private final Scheduler scheduler;
     private final Duration timeout;
+    private final CallTraces traces;
 
-    KeyMap(String name, Codec<V> values, Keys keys, Watches watches, Scheduler scheduler, Duration timeout) {
+    KeyMap(
+            String name,
+            Codec<V> values,
+            Keys keys,
+            Watches watches,
+            Scheduler scheduler,
+            Duration timeout,
+            CallTraces traces) {
+        this.traces = traces;
         this.values = Objects.requireNonNull(values, "values");
         this.keys = keys;
         this.watches = watches;
@@ -152,16 +163,20 @@ final class KeyMap<V> implements StoreMap<V> {
     }
 
     private <R> CompletableFuture<R> updateAsync(String key, Function<Optional<V>, Decision<R>> decide) {
-        Continuation<R> call = new Continuation<>(scheduler);
-        tryUpdate(key, decide, scheduler.nanoTime(), call);
-        return call.result;
+
+        // One trace for all requests, since only the first is made on the caller's thread.
+        return traces.of(RequestObserver.Kind.COMMAND, () -> {
+            Continuation<R> call = new Continuation<>(scheduler);
+            tryUpdate(key, decide, scheduler.nanoTime(), call);
+            return call.result;
+        });
     }
 
     private <R> void tryUpdate(
             String key, Function<Optional<V>, Decision<R>> decide, long startNanos, Continuation<R> call) {
-        call.after(read(key), old -> {
+        call.after(call.send(() -> read(key)), old -> {
             Decision<R> decision = decide.apply(firstValue(old));
-            call.after(carryOut(key, old, decision), done -> {
+            call.after(call.send(() -> carryOut(key, old, decision)), done -> {
                 if (done) {
                     call.result.complete(decision.result);
                 } else {

@@ -2,6 +2,7 @@ package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
@@ -127,6 +128,18 @@ final class Claim {
             }
         }
         return withdrawn;
+    }
+
+    /** The same for a claim that holds, as a call of the application. */
+    CompletableFuture<Boolean> release() {
+        try {
+            return requests.traces().areOn() && !withdrawing.get()
+                    ? requests.traces().of(RequestObserver.Kind.UNLOCK, this::withdraw)
+                    : withdrawn;
+        } finally {
+            // Also if tracing has run out of memory.
+            var unused = withdraw();
+        }
     }
 
     /** No other claim ever has this key, so deleting does no harm twice. The session makes it follow a change of leader. */

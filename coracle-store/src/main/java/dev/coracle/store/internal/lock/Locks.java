@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.RequestObserver;
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;
 import dev.coracle.store.FencedReadWriteLock;
@@ -185,7 +186,10 @@ public final class Locks {
         private void begin(Acquisition acquisition) {
             var unused = acquisition.outcome.whenComplete((won, failure) -> waiters.decrementAndGet());
             waiters.incrementAndGet();
-            acquisition.begin();
+            var unusedOutcome = requests.traces().of(RequestObserver.Kind.LOCK, () -> {
+                acquisition.begin();
+                return acquisition.outcome;
+            });
         }
 
         private Optional<QueuedHold> finish(Acquisition acquisition) {

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.RequestObserver;
 import dev.coracle.store.Compare;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
@@ -109,7 +110,10 @@ final class Permits implements Admission {
     /** Asks how many permits have no holder. Blocks. */
     int available() {
         Reply reply = requests.scheduler()
-                .join(requests.ask(new Request.Read(ifAllAgree().then(count(holders)))));
+                .join(requests.traces()
+                        .of(
+                                RequestObserver.Kind.QUERY,
+                                () -> requests.ask(new Request.Read(ifAllAgree().then(count(holders))))));
         Result.Txn result = ((Reply.Ran) reply).result();
         requireAgreement(result);
         return (int) Math.max(0, permits - countOf(result));

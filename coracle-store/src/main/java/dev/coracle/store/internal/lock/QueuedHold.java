@@ -138,7 +138,7 @@ final class QueuedHold implements Hold {
             end.complete(claim.lease.isValid() ? Optional.empty() : Optional.of(claim.lease.lossReason()));
         } finally {
             end.complete(Optional.empty());
-            withdrawn = claim.withdraw();
+            withdrawn = claim.release();
         }
         return withdrawn;
     }

@@ -5,6 +5,7 @@ import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.store.internal.client.Logging;
 import dev.coracle.store.internal.client.Refusal;
+import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -60,6 +61,7 @@ final class OwnQuestions {
         if (behind) {
             return raft.query(question, timeout);
         }
+        TracedCall call = TracedCall.current();
         long sentNanos = world.clock().nanoTime();
         long patienceNanos = Math.max(1, Math.min(PATIENCE.toNanos(), timeout.toNanos() / 2));
         return raft.read(
@@ -75,7 +77,7 @@ final class OwnQuestions {
                         return CompletableFuture.<Reply>failedFuture(failure);
                     }
                     doubted = true;
-                    return raft.query(question, timeout.minusNanos(passedNanos));
+                    return TracedCall.within(call, () -> raft.query(question, timeout.minusNanos(passedNanos)));
                 })
                 .thenCompose(Function.identity());
     }

@@ -5,6 +5,7 @@ import dev.coracle.GroupService;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.World;
+import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
@@ -18,6 +19,7 @@ public final class StoreService implements GroupService<Request, Reply, StoreMac
     public static final GroupType<Request, Reply, StoreMachine> TYPE = GroupType.ofService(
                     GROUP, StoreService::new, Wire.REQUESTS, Wire.REPLIES)
             .kind(ClusterKind.STORE)
+            .requestObserver(TracedCall.REQUESTS)
             .maxEntryBytes(Wire.MAX_ENTRY_BYTES);
 
     private final World world;

@@ -32,7 +32,7 @@ class PollsTest implements Cluster {
     private long nanos;
     private final DrivenThreads threads = new DrivenThreads(() -> nanos);
     private final Scheduler scheduler = new Scheduler(threads.world());
-    private final Requests requests = new Requests(this, scheduler, Duration.ofSeconds(10));
+    private final Requests requests = new Requests(this, scheduler, Duration.ofSeconds(10), null);
     private final Watches watches = new Watches(requests, threads.dependents());
     private final List<Request.Question> asked = new ArrayList<>();
     private final List<CompletableFuture<Reply>> proposed = new ArrayList<>();

@@ -346,6 +346,14 @@ final class HostInspections {
         expect(number, "clusterName/0", host.clusterName(), clusterName);
         expect(number, "certificateExpiry/0", host.certificateExpiry(), Optional.empty());
         expect(number, "applicationVersion/0", host.applicationVersion(), releases.versionOn(processes.host(number)));
+        host.replicas()
+                .values()
+                .forEach(replica -> expect(
+                        number,
+                        "lowestApplicationVersion/0",
+                        host.lowestApplicationVersion(),
+                        replica.lowestApplicationVersion()));
+        expect(number, "requestObserver/0", host.requestObserver(), Optional.empty());
         expect(number, "stopped/0", host.stopped().isDone() && !root.hasStopped(), false);
         calls.note("RaftHost.members/0");
         checkMembers(host.members());

@@ -1,0 +1,73 @@
+package dev.coracle.internal.application;
+
+import dev.coracle.RequestObserver;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the exceptions of a {@link RequestObserver} from the requests, and the calls of each trace in order. */
+public final class GuardedRequestObserver implements RequestObserver {
+    private final RequestObserver target;
+    private final AtomicBoolean logged = new AtomicBoolean();
+
+    public GuardedRequestObserver(RequestObserver target) {
+        this.target = Objects.requireNonNull(target, "requestObserver");
+    }
+
+    @Override
+    public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group) {
+        try {
+            return ApplicationCode.<RequestObserver, @Nullable Guarded>call(
+                    observer -> {
+                        Trace trace = observer.onStart(kind, group);
+                        return trace == null ? null : new Guarded(trace);
+                    },
+                    target);
+        } catch (ApplicationCode.FailedException e) {
+            logOnce(e);
+            return null;
+        }
+    }
+
+    private void logOnce(ApplicationCode.FailedException failure) {
+        if (logged.compareAndSet(false, true)) {
+            failure.log("the request observer threw; requests continue, and no further failures of it are logged");
+        }
+    }
+
+    private final class Guarded implements Trace {
+        private final Trace trace;
+        private boolean ended;
+
+        Guarded(Trace trace) {
+            this.trace = trace;
+        }
+
+        @Override
+        public void onLeader(long id) {
+            report(open -> open.onLeader(id));
+        }
+
+        @Override
+        public void onRetry(String reason) {
+            report(open -> open.onRetry(reason));
+        }
+
+        @Override
+        public synchronized void onEnd(String outcome) {
+            report(open -> open.onEnd(outcome));
+            ended = true;
+        }
+
+        private synchronized void report(Consumer<Trace> event) {
+            try {
+                if (!ended) {
+                    ApplicationCode.run(event, trace);
+                }
+            } catch (ApplicationCode.FailedException e) {
+                logOnce(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.Logging;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+
+/** Finds the settings of a builder that have no effect. They only get a warning, since released programs start with them. */
+public final class UnusedSettings {
+    private final Settings<?, ?, ?> host;
+    private volatile boolean hasEffects;
+    private volatile boolean hasReplicas;
+    private volatile boolean takesKeepKeys;
+
+    public UnusedSettings(Settings<?, ?, ?> host) {
+        this.host = host;
+    }
+
+    /** Notes what a replica uses of its host's settings, and returns it. A host's start creates one for each declaration. */
+    public Settings<?, ?, ?> note(Settings<?, ?, ?> replica) {
+        if (replica.hasEffects()) {
+            hasEffects = true;
+        }
+        if (replica.replicas > 0) {
+            hasReplicas = true;
+        }
+        if (replica.keepKeys.equals(host.keepKeys) && !replica.kind.equals(Kinds.STORE)) {
+            takesKeepKeys = true;
+        }
+        return replica;
+    }
+
+    /** The warnings for a host that has started. */
+    public List<String> ofHost() {
+        List<String> found = new ArrayList<>(ofMember(host));
+        if (!host.publishers.isEmpty() && !hasEffects) {
+            found.add(warning(host, "publisher", "no type has a machine that implements ActiveStateMachine"));
+        }
+        if (!host.leaderZone.isEmpty() && !hasReplicas) {
+            found.add(warning(host, "leaderZone", "no type has a number of replicas"));
+        }
+        if (host.keepKeysGiven && !takesKeepKeys) {
+            found.add(warning(
+                    host,
+                    "keepKeys",
+                    "it is for the application's types without a keepKeys of their own, and there is none"));
+        }
+        return found;
+    }
+
+    /** The warnings for a member. */
+    public static List<String> ofMember(Settings<?, ?, ?> member) {
+        List<String> found = new ArrayList<>();
+        if (member.id != 0 && member.mode instanceof Settings.Mode.Join) {
+            found.add(warning(member, "id", "with " + member.name("join") + ", the cluster assigns the id"));
+        }
+        if (member.kind.equals(Kinds.STORE) && member.keepKeysGiven) {
+            found.add(warning(member, "keepKeys", "a store's commands have no request keys"));
+        }
+        if (member.kind.equals(Kinds.STORE) && member.maxEffectBytes != 0) {
+            found.add(warning(member, "maxEffectBytes", "a store's commands have no effects"));
+        }
+        return found;
+    }
+
+    private static String warning(Settings<?, ?, ?> settings, String setting, String reason) {
+        return settings.name(setting) + " has no effect: " + reason;
+    }
+
+    public static void log(List<String> warnings) {
+        warnings.forEach(LoggerFactory.getLogger(Logging.NAME)::warn);
+    }
+}
