@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -91,6 +92,15 @@ final class Codecs {
             return command -> false;
         }
         return bean::test;
+    }
+
+    /** Whether a bean is one of the two codecs, or tells the commands' versions. */
+    boolean takes(String bean) {
+        return Stream.of(
+                        ResolvableType.forClassWithGenerics(Codec.class, types.getGeneric(0)),
+                        ResolvableType.forClassWithGenerics(Codec.class, types.getGeneric(1)),
+                        ResolvableType.forClassWithGenerics(CommandVersions.class, types.getGeneric(0)))
+                .anyMatch(type -> beans.isTypeMatch(bean, type));
     }
 
     /** A bean for another type of commands would be ignored, which would show only in an upgrade or an outage. */

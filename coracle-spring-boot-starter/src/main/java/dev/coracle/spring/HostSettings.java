@@ -6,6 +6,7 @@ import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +27,7 @@ final class HostSettings {
         refuse("dialect", given.dialect() == Dialect.NATIVE ? null : given.dialect());
         refuse("olderMembers", given.olderMembers() ? "true" : null);
         Group group = Group.APPLICATION;
-        builder.settingNames(group::nameOf)
+        builder.settingNames(HostSettings::nameOf)
                 .requireData(given.requireData() && !given.inMemory())
                 .daemonThreads(given.daemonThreads())
                 .certificateRoles(given.certificateRoles());
@@ -52,6 +53,23 @@ final class HostSettings {
                 size -> builder.segmentBytes(RaftProperties.toInt(group.nameOf("segmentBytes"), size)));
         set(given.maxPendingBytes(), size -> builder.maxPendingBytes(size.toBytes()));
         set(given.repeatLostQueries(), builder::repeatLostQueries);
+        set(keepKeysOfTypes(given), builder::keepKeys);
+    }
+
+    private static String nameOf(String setting) {
+        return switch (setting) {
+            case "publisher" -> "a PublisherBean";
+            case "leaderZone" -> Group.APPLICATION.nameOf("host." + setting);
+            default -> Group.APPLICATION.nameOf(setting);
+        };
+    }
+
+    /** Released versions ignored the property for types, so it must neither shorten their default nor fail the start. */
+    static @Nullable Duration keepKeysOfTypes(RaftProperties given) {
+        Duration time = given.keepKeys();
+        return time != null && time.compareTo(Duration.ofMinutes(10)) >= 0 && time.compareTo(Duration.ofDays(365)) <= 0
+                ? time
+                : null;
     }
 
     private static void refuse(String setting, @Nullable Object value) {

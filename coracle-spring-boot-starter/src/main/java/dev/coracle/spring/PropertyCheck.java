@@ -50,6 +50,16 @@ final class PropertyCheck {
      * @param isCustomized whether the application configures the builder, perhaps from its own properties under the prefix
      */
     static void run(Group group, RaftProperties properties, Environment environment, boolean isCustomized) {
+        checkNames(group, environment, isCustomized ? List.of() : critical(properties));
+        checkDirectory(group, properties);
+    }
+
+    /** Only warns of unknown names, for an application that has no member. */
+    static void warnOfUnknown(Environment environment) {
+        checkNames(Group.APPLICATION, environment, List.of());
+    }
+
+    private static void checkNames(Group group, Environment environment, List<Critical> settings) {
         try {
             Binder.get(environment)
                     .bind(
@@ -60,12 +70,15 @@ final class PropertyCheck {
             // Spring has bound the properties before, so other failures only mean that the application has its own
             // converters.
             if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
-                List<Critical> settings = isCustomized ? List.of() : critical(properties);
+
                 unbound.getUnboundProperties().stream()
                         .filter(property -> !isBoundElsewhere(group, property.getName()))
                         .forEach(property -> checkUnknown(group, property, settings));
             }
         }
+    }
+
+    private static void checkDirectory(Group group, RaftProperties properties) {
         Path directory = properties.dataDirectory();
         if (directory != null
                 && !properties.inMemory()

@@ -1,9 +1,13 @@
 package dev.coracle.spring;
 
 import dev.coracle.effects.Publisher;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -17,7 +21,10 @@ import org.springframework.core.Ordered;
  * return normally without having delivered anything: {@code publishEvent} does so while its listeners are not registered.
  */
 final class PublisherGate implements ApplicationListener<ApplicationContextEvent>, Ordered, DisposableBean {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
     private final ApplicationContext context;
+    private final AtomicBoolean warned = new AtomicBoolean();
     private final CountDownLatch startEnded = new CountDownLatch(1);
     private volatile boolean closed;
 
@@ -31,7 +38,7 @@ final class PublisherGate implements ApplicationListener<ApplicationContextEvent
      */
     <T> Publisher<T> guard(Publisher<T> bean) {
         return events -> {
-            startEnded.await();
+            awaitStart(PATIENCE);
             if (closed) {
                 return new CompletableFuture<>();
             }
@@ -39,6 +46,18 @@ final class PublisherGate implements ApplicationListener<ApplicationContextEvent
                     .thenCompose(
                             result -> closed ? new CompletableFuture<>() : CompletableFuture.completedFuture(true));
         };
+    }
+
+    /** Waits for the end of the start, and says why once that has taken a while. */
+    void awaitStart(Duration patience) throws InterruptedException {
+        if (!startEnded.await(patience.toMillis(), TimeUnit.MILLISECONDS) && !warned.getAndSet(true)) {
+            LoggerFactory.getLogger(PublisherGate.class)
+                    .warn(
+                            "events have waited {} s for the application's start: a PublisherBean is called only once all beans have started."
+                                    + " If the start hangs, a bean waits for a published event; move that wait into an ApplicationRunner",
+                            patience.toSeconds());
+        }
+        startEnded.await();
     }
 
     @Override

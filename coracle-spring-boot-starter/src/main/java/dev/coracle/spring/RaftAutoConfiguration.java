@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftListener;
+import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.node.StorageException;
@@ -74,6 +75,7 @@ public class RaftAutoConfiguration {
             RaftProperties.set(
                     codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));
             observer.ifUnique(builder::storageObserver);
+            beans.getBeanProvider(RequestObserver.class).ifUnique(builder::requestObserver);
             listeners.forMember().forEach(builder::listener);
             publishers.orderedStream().forEach(bean -> addPublisher(builder, bean, gate));
             customizers

@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.Proposer;
 import dev.coracle.RaftClient;
+import dev.coracle.RequestObserver;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.DisposableBean;
@@ -53,6 +54,7 @@ class RaftClientAutoConfiguration implements DisposableBean {
         codecs.versions().ifAvailable(versions -> builder.commandVersion(versions::neededBy));
         return clients.computeIfAbsent(type.toString(), key -> {
             Tls.secure(builder, Group.APPLICATION, properties, () -> beans.getBean(SslBundles.class));
+            beans.getBeanProvider(RequestObserver.class).ifUnique(builder::requestObserver);
             return builder.open();
         });
     }

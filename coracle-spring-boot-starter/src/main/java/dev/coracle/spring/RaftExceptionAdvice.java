@@ -2,9 +2,11 @@ package dev.coracle.spring;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
+import dev.coracle.effects.Once;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
@@ -32,6 +34,12 @@ final class RaftExceptionAdvice {
 
     private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** Members of all versions report a query that threw, hung or cannot run as a refusal, which only its text tells from the application's. */
+    private static final Pattern BROKEN_QUERY = Pattern.compile(
+            "the query (threw: |.*, so it is not repeated at another member)|the state machine does not support client queries");
+
+    private static final String REUSED_KEY = "key: it was already used by another command";
+
     /** When each kind of failure was last logged. An election fails all requests at once. */
     private final Map<RaftException.Kind, Long> loggedNanos = new EnumMap<>(RaftException.Kind.class);
 
@@ -47,11 +55,9 @@ final class RaftExceptionAdvice {
         if (RaftException.of(thrown) != failure) {
             throw thrown;
         }
-        ProblemDetail problem = failure.certainty() == RaftException.Certainty.NOT_DONE
-                        && failure.getCause() instanceof CommandRefusedException refusal
-                ? ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(422), refusal.getMessage())
-                : ProblemDetail.forStatusAndDetail(status(failure.kind(), failure.certainty()), detail(failure));
-        if (!(failure.getCause() instanceof CommandRefusedException) && isTimeToLog(failure.kind())) {
+        ProblemDetail problem = problemOf(failure);
+        if ((isBrokenQuery(failure) || !(failure.getCause() instanceof CommandRefusedException))
+                && isTimeToLog(failure.kind())) {
             LogFactory.getLog(RaftExceptionAdvice.class).warn("a request has failed: " + failure.getMessage());
         }
         problem.setProperty("kind", failure.kind());
@@ -63,6 +69,32 @@ final class RaftExceptionAdvice {
             answer.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
         }
         return answer.body(problem);
+    }
+
+    /** Answers a key that the caller has sent and that breaks the rules, unless the application has wrapped that failure. */
+    @ExceptionHandler(Once.InvalidKeyException.class)
+    ResponseEntity<ProblemDetail> answerKey(Exception thrown, Once.InvalidKeyException failure) throws Exception {
+        if (!failure.equals(RaftException.of(thrown).getCause())) {
+            throw thrown;
+        }
+        return ResponseEntity.badRequest()
+                .contentType(MediaType.APPLICATION_PROBLEM_JSON)
+                .body(ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, failure.getMessage()));
+    }
+
+    private static ProblemDetail problemOf(RaftException failure) {
+        if (failure.certainty() == RaftException.Certainty.NOT_DONE
+                && failure.getCause() instanceof CommandRefusedException refusal) {
+            return isBrokenQuery(failure)
+                    ? ProblemDetail.forStatusAndDetail(HttpStatus.INTERNAL_SERVER_ERROR, detail(failure))
+                    : ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(422), refusal.getMessage());
+        }
+        return ProblemDetail.forStatusAndDetail(status(failure.kind(), failure.certainty()), detail(failure));
+    }
+
+    private static boolean isBrokenQuery(RaftException failure) {
+        return failure.getCause() instanceof CommandRefusedException refusal
+                && BROKEN_QUERY.matcher(refusal.getMessage()).lookingAt();
     }
 
     private synchronized boolean isTimeToLog(RaftException.Kind kind) {
@@ -92,6 +124,9 @@ final class RaftExceptionAdvice {
     private static String detail(RaftException failure) {
         if (failure.kind() == RaftException.Kind.RESULT_GONE) {
             return "The request was carried out when it was sent before. Its result is not known any more.";
+        }
+        if (String.valueOf(failure.getMessage()).startsWith(REUSED_KEY)) {
+            return "The request's key was already used for another request. Give each request a key of its own.";
         }
         return switch (failure.certainty()) {
             case NOT_DONE -> "The request has changed nothing, and would fail again.";

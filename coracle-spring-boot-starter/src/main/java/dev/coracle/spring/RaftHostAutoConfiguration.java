@@ -4,6 +4,8 @@ import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.RequestObserver;
+import dev.coracle.Shards;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.node.StorageException;
@@ -51,6 +53,12 @@ public class RaftHostAutoConfiguration {
         }
     }
 
+    @Bean
+    @ConditionalOnMissingBean(Shards.class)
+    static ShardsBeans coracleShardsBeans(Environment environment) {
+        return new ShardsBeans(environment);
+    }
+
     // Hosts must run although nobody has used them yet.
     @Bean
     @Lazy(false)
@@ -64,6 +72,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<StoreGroup> store,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
+            ObjectProvider<RequestObserver> requestObserver,
             ObjectProvider<PublisherBean<?>> publishers,
             PublisherGate gate,
             ObjectProvider<HostObserver> metrics,
@@ -78,6 +87,7 @@ public class RaftHostAutoConfiguration {
             HostSettings.applyTo(builder, properties);
             Tls.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::storageObserver);
+            requestObserver.ifUnique(builder::requestObserver);
             metrics.ifUnique(bean -> bean.observe(builder));
             publishers.orderedStream().forEach(bean -> addPublisher(builder, bean, gate));
             machine.ifAvailable(group -> builder.group(

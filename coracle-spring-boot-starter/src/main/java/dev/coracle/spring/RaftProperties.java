@@ -62,7 +62,8 @@ import org.springframework.util.unit.DataSize;
  * @param effectsSince The application version in which the state machine became an ActiveStateMachine. Default 0: it always was.
  * @param maxEffectBytes How much heap the pending events and messages may take, and the timers, and the keys. Default: a share of
  *     the heap.
- * @param keepKeys How long the key of a command is kept. Default 10m.
+ * @param keepKeys How long the key of a command is kept. Default 10m. On a host, a longer time also applies to each GroupType
+ *     that sets none.
  * @param acceptCodecShape Lets the member start although its records changed incompatibly: the value that the error names.
  * @param skipEntry Commands that stop the state machine and are skipped, the same on all members: CLUSTER:INDEX, as the error
  *     names it.

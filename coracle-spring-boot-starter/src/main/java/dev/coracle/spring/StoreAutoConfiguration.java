@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import dev.coracle.RaftHost;
+import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.Store;
@@ -91,11 +92,13 @@ public class StoreAutoConfiguration {
                 if (properties.hasClient()) {
                     return builder.connect(client -> {
                         properties.applyTo(client, Group.STORE);
+                        beans.getBeanProvider(RequestObserver.class).ifUnique(client::requestObserver);
                         Tls.secure(client, Group.STORE, properties, bundles::getObject);
                     });
                 }
                 return builder.start(member -> {
                     properties.applyTo(member, Group.STORE);
+                    beans.getBeanProvider(RequestObserver.class).ifUnique(member::requestObserver);
                     Tls.secure(member, Group.STORE, properties, bundles::getObject);
                     observer.ifAvailable(present -> present.observe(member));
                 });

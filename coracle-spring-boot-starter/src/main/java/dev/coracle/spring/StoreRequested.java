@@ -52,7 +52,7 @@ final class StoreRequested implements Condition {
         return ConfigurationPropertyName.of(Group.STORE.nameOf(setting));
     }
 
-    private static boolean isGiven(ConfigurationPropertyName name, Environment environment) {
+    static boolean isGiven(ConfigurationPropertyName name, Environment environment) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             if (source.getConfigurationProperty(name) != null
                     || source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {

@@ -56,6 +56,12 @@ class ActuatorTest {
                     Raft<Long, Long, Sum> raft = context.getBean(RaftAutoConfigurationTest.Caller.class)
                             .raft();
                     raft.propose(1L).join();
+                    assertThat(context.getBean(MeterRegistry.class)
+                                    .get("coracle.request")
+                                    .tags("coracle.kind", "command", "coracle.outcome", "OK")
+                                    .timer()
+                                    .count())
+                            .isEqualTo(1);
                     assertServesThePage(web);
 
                     AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -174,5 +175,23 @@ class PublisherBeanTest {
                 .get(0)
                 .onLeadershipGained(1);
         assertThat(heard).hasSize(1);
+    }
+
+    @Test
+    void aLongWaitForTheStartIsExplained() throws Exception {
+        PublisherGate gate = new PublisherGate(new GenericApplicationContext());
+        try (Warnings warnings = new Warnings()) {
+            var waiting = new FutureTask<>(() -> {
+                gate.awaitStart(Duration.ZERO);
+                return true;
+            });
+            new Thread(waiting).start();
+            while (!warnings.lines.take().contains("a bean waits for a published event")) {
+                assertThat(waiting).isNotDone();
+            }
+            assertThat(waiting).isNotDone();
+        } finally {
+            gate.destroy();
+        }
     }
 }

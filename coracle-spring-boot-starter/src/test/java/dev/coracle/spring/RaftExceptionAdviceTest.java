@@ -6,9 +6,12 @@ import static org.springframework.test.web.servlet.request.MockMvcRequestBuilder
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
 import dev.coracle.RaftException.Certainty;
 import dev.coracle.RaftException.Kind;
+import dev.coracle.effects.Once;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +26,7 @@ import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
@@ -34,7 +38,7 @@ class RaftExceptionAdviceTest {
     @BeforeEach
     void start() throws Exception {
         Codec<Long> byLength = Codec.of(number -> new byte[number.intValue()], bytes -> (long) bytes.length);
-        raft = Raft.builder(new Sum(), byLength, Codec.int64())
+        raft = Raft.builder((Sum) new BrokenQueries(), byLength, Codec.int64())
                 .raftAddress("127.0.0.1:0")
                 .inMemory()
                 .maxEntryBytes(4)
@@ -54,8 +58,27 @@ class RaftExceptionAdviceTest {
         raft.close();
     }
 
+    static final class BrokenQueries extends Sum implements QueryableStateMachine<Long, Long> {
+        @Override
+        public Long query(Long question) {
+            throw question == 1
+                    ? new ClassCastException("secret")
+                    : new CommandRefusedException("the query is too wide");
+        }
+    }
+
     @RestController
     final class Numbers {
+        @GetMapping("/ask/{question}")
+        long ask(@PathVariable("question") long question) {
+            return raft.query(question, Duration.ofSeconds(30)).join();
+        }
+
+        @GetMapping("/once/{key}/{number}")
+        long once(@PathVariable("key") String key, @PathVariable("number") long number) {
+            return raft.propose(number, Once.key(key), Duration.ofSeconds(30)).join();
+        }
+
         @GetMapping("/waits")
         long waits() {
             return raft.propose(5L).join();
@@ -145,5 +168,26 @@ class RaftExceptionAdviceTest {
         assertThat(RaftExceptionAdvice.status(Kind.TIMED_OUT, Certainty.UNKNOWN))
                 .isEqualTo(HttpStatus.GATEWAY_TIMEOUT);
         assertThat(RaftExceptionAdvice.status(Kind.REFUSED, Certainty.NOT_DONE)).isEqualTo(HttpStatus.CONFLICT);
+    }
+
+    @Test
+    void aQueryThatThrowsIsLoggedAndNoRefusal() throws Exception {
+        try (Warnings warnings = new Warnings()) {
+            assertThat(answer("/ask/1").getStatus()).isEqualTo(500);
+            assertThat(answer("/ask/1").getContentAsString()).doesNotContain("secret");
+            assertThat(warnings.lines).anyMatch(line -> line.contains("ClassCastException: secret"));
+        }
+        assertThat(answer("/ask/2").getStatus()).isEqualTo(422);
+    }
+
+    @Test
+    void theCallerLearnsWhatIsWrongWithItsKey() throws Exception {
+        raft.propose(1L, Once.key("k"), Duration.ofSeconds(30)).join();
+        MockHttpServletResponse reused = answer("/once/k/2");
+        assertThat(reused.getStatus()).isEqualTo(409);
+        assertThat(reused.getContentAsString()).contains("key was already used");
+        MockHttpServletResponse tooLong = answer("/once/" + "k".repeat(300) + "/1");
+        assertThat(tooLong.getStatus()).isEqualTo(400);
+        assertThat(tooLong.getContentAsString()).contains("300 bytes");
     }
 }

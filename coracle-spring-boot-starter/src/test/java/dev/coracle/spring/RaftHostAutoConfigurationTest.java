@@ -11,6 +11,7 @@ import dev.coracle.HostClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftListener;
+import dev.coracle.Shards;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Ports;
@@ -46,6 +47,8 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 
@@ -430,5 +433,33 @@ class RaftHostAutoConfigurationTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("created-types: cart must name the type"));
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Sets {
+        @Bean
+        GroupType<Long, Long, Sum> carts() {
+            return CARTS;
+        }
+
+        @Bean
+        GroupType<String, Long, ?> reminders() {
+            return GroupType.of("reminders", group -> new AddsNoEffectsTest.Reminder(), Codec.utf8(), Codec.int64());
+        }
+    }
+
+    record SetUser(Shards<Long, Long> first, Shards<String, Long> second) {}
+
+    @Test
+    void eachSetOfShardsIsABean() {
+        host.withUserConfiguration(Sets.class)
+                .withBean(SetUser.class)
+                .withPropertyValues("coracle.host.shards.carts=2", "coracle.host.shards.reminders=1")
+                .run(context -> {
+                    SetUser user = context.getBean(SetUser.class);
+                    assertThat(user.first()).isSameAs(context.getBean("cartsShards"));
+                    assertThat(user.first().of("ann").propose(5L).join()).isEqualTo(5);
+                    assertThat(user.second().groupName(0)).isEqualTo("reminders/0");
+                });
     }
 }

@@ -1,0 +1,44 @@
+package dev.coracle.spring;
+
+import dev.coracle.RequestObserver;
+import dev.coracle.metrics.RequestObservations;
+import io.micrometer.observation.ObservationRegistry;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+
+/** Reports requests to the application's {@link ObservationRegistry}, unless it has a {@link RequestObserver} of its own. */
+@AutoConfiguration
+@ConditionalOnClass(ObservationRegistry.class)
+@ConditionalOnMissingBean(RequestObserver.class)
+class RequestObservationAutoConfiguration {
+    @Bean
+    LateObserver coracleRequestObserver(ObjectProvider<ObservationRegistry> registries) {
+        return new LateObserver(registries);
+    }
+
+    /** Asks for the registry when all beans exist: through its meters, it depends on the member that needs this observer. */
+    static final class LateObserver implements RequestObserver, SmartInitializingSingleton {
+        private final ObjectProvider<ObservationRegistry> registries;
+        private volatile @Nullable RequestObserver target;
+
+        LateObserver(ObjectProvider<ObservationRegistry> registries) {
+            this.registries = registries;
+        }
+
+        @Override
+        public void afterSingletonsInstantiated() {
+            registries.ifUnique(registry -> target = new RequestObservations(registry));
+        }
+
+        @Override
+        public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group) {
+            RequestObserver observer = target;
+            return observer == null ? null : observer.onStart(kind, group);
+        }
+    }
+}

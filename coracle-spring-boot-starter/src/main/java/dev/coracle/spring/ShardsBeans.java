@@ -1,0 +1,56 @@
+package dev.coracle.spring;
+
+import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.Shards;
+import java.util.Map;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.env.Environment;
+
+/** Registers a bean {@link Shards} for each name below {@code coracle.host.shards}, such as {@code cartsShards}. */
+record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor {
+    @Override
+    public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+        Map<String, String> sets = Binder.get(environment)
+                .bind(HostProperties.PREFIX + ".shards", Bindable.mapOf(String.class, String.class))
+                .orElse(Map.of());
+        for (String set : sets.keySet()) {
+            if (!beans.containsBean(set + "Shards") && beans instanceof BeanDefinitionRegistry registry) {
+                RootBeanDefinition definition = new RootBeanDefinition(Shards.class, () -> shards(set, beans));
+                definition.setTargetType(typeOf(set, beans));
+                definition.setDependsOn(beans.getBeanNamesForType(RaftHost.class, true, false));
+                registry.registerBeanDefinition(set + "Shards", definition);
+            }
+        }
+    }
+
+    /** The types' names are unknown until their beans exist. So the arguments come from the only bean, or the one named like the set. */
+    private static ResolvableType typeOf(String set, ConfigurableListableBeanFactory beans) {
+        String[] names = beans.getBeanNamesForType(GroupType.class, true, false);
+        for (String name : names) {
+            if ((names.length == 1 || name.equals(set)) && beans.containsBeanDefinition(name)) {
+                ResolvableType type =
+                        beans.getMergedBeanDefinition(name).getResolvableType().as(GroupType.class);
+                if (type.resolveGeneric(0) != null && type.resolveGeneric(1) != null) {
+                    return ResolvableType.forClassWithGenerics(Shards.class, type.getGeneric(0), type.getGeneric(1));
+                }
+            }
+        }
+        return ResolvableType.forClass(Shards.class);
+    }
+
+    /** The host's start has checked that the type exists. */
+    private static Shards<?, ?> shards(String set, ConfigurableListableBeanFactory beans) {
+        GroupType<?, ?, ?> type = beans.getBeanProvider(GroupType.class).stream()
+                .filter(each -> each.name().equals(set))
+                .findFirst()
+                .orElseThrow();
+        return beans.getBean(RaftHost.class).shards(set, type);
+    }
+}

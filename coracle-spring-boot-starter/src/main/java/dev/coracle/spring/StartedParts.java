@@ -1,0 +1,37 @@
+package dev.coracle.spring;
+
+import java.util.List;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * What the starter has made of an application. Members, hosts and stores that the application declares itself do not count.
+ *
+ * @param machine whether the state machine bean runs, in the member or on the host
+ */
+record StartedParts(boolean member, boolean host, boolean machine, boolean client, boolean store) {
+    static StartedParts of(ConfigurableListableBeanFactory beans) {
+        boolean member = beans.containsBeanDefinition("raft")
+                && List.of(beans.getBeanNamesForType(RaftAutoConfiguration.class, true, false))
+                        .contains(String.valueOf(beans.getBeanDefinition("raft").getFactoryBeanName()));
+        return new StartedParts(
+                member,
+                has(beans, RaftHostAutoConfiguration.class),
+                member || has(beans, MachineGroup.class),
+                has(beans, RaftClientAutoConfiguration.class),
+                has(beans, StoreProperties.Shared.class));
+    }
+
+    private static boolean has(ConfigurableListableBeanFactory beans, Class<?> type) {
+        return beans.getBeanNamesForType(type, true, false).length > 0;
+    }
+
+    /** Whether a property says false. It is read as a text, since no value may fail a start that does not need it. */
+    static boolean isTurnedOff(String prefix, Environment environment) {
+        return Binder.get(environment)
+                .bind(prefix + ".enabled", String.class)
+                .orElse("")
+                .matches("(?i)false|off|no|0");
+    }
+}

@@ -1,0 +1,26 @@
+package dev.coracle.spring;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+
+/** Warns of properties and beans without an effect. They fail no start, since released applications have them. */
+@AutoConfiguration
+class UnusedSettingsAutoConfiguration {
+    @Bean
+    SmartInitializingSingleton coracleUnusedSettings(ConfigurableListableBeanFactory beans, Environment environment) {
+        return () -> {
+            StartedParts parts = StartedParts.of(beans);
+            if (!parts.member() && !parts.host()) {
+                PropertyCheck.warnOfUnknown(environment);
+            }
+            Logger log = LoggerFactory.getLogger(UnusedSettingsAutoConfiguration.class);
+            new UnusedProperties(parts, beans, environment).warnings().forEach(log::warn);
+            new UnusedBeans(parts, beans, environment).warnings().forEach(log::warn);
+        };
+    }
+}
