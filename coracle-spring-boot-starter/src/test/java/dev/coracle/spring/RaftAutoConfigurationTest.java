@@ -210,6 +210,7 @@ class RaftAutoConfigurationTest {
                 "stateCodec",
                 "callbackExecutor",
                 "storageObserver",
+                "requestObserver",
                 "listener",
                 "publisher",
                 "tls");

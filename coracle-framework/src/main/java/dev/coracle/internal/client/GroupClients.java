@@ -163,12 +163,9 @@ public final class GroupClients {
 
     private Group group(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
         ExpectedGroup expected = new ExpectedGroup(name, type.name(), type.template().kind, set, shards);
+        RequestTraces traces = new RequestTraces(type.template().requestObserverOr(observer), name);
         synchronized (groups) {
-            return current(
-                    expected,
-                    type.template().maxEntryBytes,
-                    new RequestTraces(type.template().requestObserverOr(observer), name),
-                    known -> false);
+            return current(expected, type.template().maxEntryBytes, traces, known -> false);
         }
     }
 

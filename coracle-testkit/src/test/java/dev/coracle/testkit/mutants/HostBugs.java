@@ -52,8 +52,8 @@ final class HostBugs {
                     "a client has one route for all groups of a type",
                     "REQUESTS_REACH_THEIR_GROUP",
                     "internal/client/GroupClients.java",
-                    "current(expected, type.template().maxEntryBytes, known -> false)",
-                    "groups.computeIfAbsent(new ExpectedGroup(type.name(), type.name(), type.template().kind, set, shards), same -> newGroup(expected, type.template().maxEntryBytes))"),
+                    "current(expected, type.template().maxEntryBytes, traces, known -> false)",
+                    "groups.computeIfAbsent(new ExpectedGroup(type.name(), type.name(), type.template().kind, set, shards), same -> newGroup(expected, type.template().maxEntryBytes, traces))"),
             new Mutant(
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
