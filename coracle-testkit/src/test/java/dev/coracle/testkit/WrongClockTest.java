@@ -155,4 +155,25 @@ class WrongClockTest {
                     .allSatisfy(group -> assertThat(group.warnings()).isEmpty());
         }
     }
+
+    @Test
+    void aGroupWithOneVoterTakesTheTimeOfTheHostsAndServesWithoutThem() {
+        var type = Reminders.TYPE.replicas(1);
+        try (SimulatedHosts hosts =
+                new SimulatedHosts(1, 3, builder -> {}).group("g", type, Codec.utf8(), Codec.int64())) {
+            IntStream.range(0, 3).forEach(hosts::start);
+            hosts.run(Duration.ofSeconds(2));
+            int only = hosts.leader("g");
+            var client = hosts.host(only).client("g", type);
+            long before = client.propose("timer a").join();
+
+            hosts.processes().host(only).setCalendar(YEAR);
+            assertThat(client.propose("now").join()).isLessThan(before + 60_000);
+
+            hosts.kill((only + 1) % 3);
+            hosts.kill((only + 2) % 3);
+            hosts.processes().host(only).setCalendar(0);
+            assertThat(client.propose("now").join()).isLessThan(before + 60_000);
+        }
+    }
 }

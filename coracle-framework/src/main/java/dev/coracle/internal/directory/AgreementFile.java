@@ -22,15 +22,18 @@ import org.slf4j.LoggerFactory;
 public record AgreementFile(Disk disk, Path directory, long owner) implements AgreementStore {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final String NAME = "effects-agreed";
-    private static final int BYTES = 2 * Long.BYTES + Integer.BYTES;
+    private static final int BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
 
     @Override
     public Range read() {
         try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate(BYTES);
             file.read(bytes, 0);
-            Range range = new Range(bytes.getLong(0), bytes.getLong(Long.BYTES));
-            return bytes.flip().equals(encode(range)) ? range : Range.EMPTY;
+            if (bytes.flip().remaining() < BYTES) {
+                return Range.EMPTY;
+            }
+            Range range = new Range(bytes.getLong(), bytes.getLong(), bytes.getInt(), bytes.getLong());
+            return bytes.rewind().equals(encode(range)) ? range : Range.EMPTY;
         } catch (IOException missing) {
             return Range.EMPTY;
         }
@@ -56,7 +59,11 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
     }
 
     private ByteBuffer encode(Range range) {
-        ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(range.after()).putLong(range.last());
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES)
+                .putLong(range.after())
+                .putLong(range.last())
+                .putInt(range.version())
+                .putLong(range.spoiled());
         CRC32C checksum = new CRC32C();
         checksum.update(bytes.array(), 0, bytes.position());
         checksum.update(ByteWriter.bytesOf(owner));

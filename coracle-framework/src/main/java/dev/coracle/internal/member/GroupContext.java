@@ -72,6 +72,11 @@ public interface GroupContext {
         return HostedGroups.NONE;
     }
 
+    /** The context of the root group, if this is a hosted group. */
+    default Optional<GroupContext> hostContext() {
+        return Optional.empty();
+    }
+
     /** The groups to which this one can send messages. */
     default Recipients recipients() {
         return Recipients.NONE;

@@ -8,6 +8,7 @@ import dev.coracle.internal.effects.leader.Admission;
 import dev.coracle.internal.effects.leader.BeginPolicy;
 import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.effects.leader.ClockHandover;
+import dev.coracle.internal.effects.leader.ClockPeers;
 import dev.coracle.internal.effects.leader.Closure;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.DigestLogger;
@@ -94,15 +95,17 @@ public final class GroupEffects implements AutoCloseable {
                 dispatcher,
                 new TimerFiring(state, closure, limits, pacer, proposals, worker),
                 version,
-                new DigestLogger(state, settings.applicationVersion, proposals, worker),
+                new DigestLogger(state, rules.detector()::loggedVersion, proposals, worker),
                 new KeyExpiry(state, proposals, worker),
                 proposals,
                 worker);
         report = new EffectReport(state, limits, dispatcher, proposals, gaps, settings.group, identity.clusterId());
         clocks = new ClockCheck(
                 proposals,
-                view::members,
-                context.caller(),
+                new ClockPeers(
+                        view::members,
+                        context.caller(),
+                        context.hostContext().map(hosts -> new ClockPeers.Hosts(hosts.contacts(), hosts.caller()))),
                 resources.timer,
                 new ClockHandover(tasks, resources.log),
                 work::wake);

@@ -1,7 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Caller;
-import dev.coracle.Member;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -20,7 +19,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,8 +45,7 @@ public final class ClockCheck {
     private final EntryClock clock;
     private final NodeSlot node;
     private final Timing timing;
-    private final Supplier<List<Member>> members;
-    private final Caller caller;
+    private final ClockPeers peers;
     private final RequestTimer timer;
     private final ClockHandover handover;
     private final Runnable onChecked;
@@ -65,17 +62,11 @@ public final class ClockCheck {
     private volatile boolean statusIsWanted;
 
     public ClockCheck(
-            Proposals proposals,
-            Supplier<List<Member>> members,
-            Caller caller,
-            RequestTimer timer,
-            ClockHandover handover,
-            Runnable onChecked) {
+            Proposals proposals, ClockPeers peers, RequestTimer timer, ClockHandover handover, Runnable onChecked) {
         this.clock = proposals.clock();
         this.node = proposals.node();
         this.timing = proposals.timing();
-        this.members = members;
-        this.caller = caller;
+        this.peers = peers;
         this.timer = timer;
         this.handover = handover;
         this.onChecked = onChecked;
@@ -156,19 +147,23 @@ public final class ClockCheck {
             begin();
             return;
         }
-        List<Member> all = members.get();
-        differences.keySet().retainAll(all.stream().map(Member::id).toList());
-        all.stream().filter(member -> !round.answers.containsKey(member.id())).forEach(member -> ask(round, member));
+        ClockPeers.Choice asked = peers.choose(node.id());
+        differences.keySet().retainAll(asked.addresses().keySet());
+        asked.addresses().forEach((id, address) -> {
+            if (!round.answers.containsKey(id)) {
+                ask(round, asked.caller(), id, address);
+            }
+        });
         later(() -> askMissing(round, Math.min(2 * delayNanos, timing.electionNanos())), delayNanos);
         count(round);
     }
 
-    private void ask(Round round, Member member) {
+    private void ask(Round round, Caller caller, long id, String address) {
         long sentMillis = clock.calendarMillisBy(round.basis);
         Duration timeout = GroupContacts.TIMEOUT.plusNanos(timing.electionNanos());
-        var unused = Calls.send(caller, 0, member.address(), CallKind.TIME, new byte[0], timeout)
-                .thenApply(Calls.decoding(member.address(), reply -> read(round, member.id(), sentMillis, reply)))
-                .whenComplete((answer, failure) -> later(() -> onAnswer(round, member.id(), answer), 0));
+        var unused = Calls.send(caller, 0, address, CallKind.TIME, new byte[0], timeout)
+                .thenApply(Calls.decoding(address, reply -> read(round, id, sentMillis, reply)))
+                .whenComplete((answer, failure) -> later(() -> onAnswer(round, id, answer), 0));
     }
 
     private ClockVote.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
@@ -196,12 +191,10 @@ public final class ClockCheck {
         }
     }
 
-    /** Waits for silent voters for an election timeout. A calendar that was never confirmed always waits for a majority. */
+    /** Waits for silent voters for an election timeout. A calendar that was never confirmed always waits for a majority of its group. */
     private void count(Round round) {
-        List<Long> voters = members.get().stream()
-                .filter(member -> member.role() != Member.Role.LEARNER)
-                .map(Member::id)
-                .toList();
+        ClockPeers.Choice asked = peers.choose(node.id());
+        List<Long> voters = asked.voters();
         List<ClockVote.Answer> answers = round.answers.values().stream()
                 .filter(answer -> voters.contains(answer.id()))
                 .toList();
@@ -210,9 +203,9 @@ public final class ClockCheck {
         boolean overdue = timing.nanoTime() - round.basis.nanos() >= timing.electionNanos();
         if (result.confirmed()
                 || answers.size() == voters.size()
-                || (overdue && (unchanged || answers.size() > voters.size() / 2))) {
+                || (overdue && (unchanged || asked.areHosts() || answers.size() > voters.size() / 2))) {
             round.decided = true;
-            vote = result;
+            vote = asked.areHosts() ? new ClockVote(result.confirmed(), result.correctionMillis(), List.of()) : result;
             if (result.confirmed()) {
                 confirmed = round.basis;
             } else if (result.isOutvoted() && unchanged) {

@@ -29,7 +29,7 @@ public final class ClockHandover {
     void advance(ClockVote vote) {
         TaskContext local = context.get();
         if (local == null
-                || !vote.isOutvoted()
+                || vote.successors().isEmpty()
                 || local.node().view().leader() != local.node().id()) {
             timeouts = 0;
         } else if (++timeouts > 1 && (Long.bitCount(timeouts) == 1 || timeouts % MAX_PAUSE == 0)) {

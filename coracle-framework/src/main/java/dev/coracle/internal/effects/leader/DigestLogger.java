@@ -3,6 +3,7 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Logs the digests of the effects, one entry at a time. Confined to the leader's worker. */
@@ -11,14 +12,14 @@ public final class DigestLogger {
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final EffectState state;
-    private final int applicationVersion;
+    private final IntSupplier applicationVersion;
     private final Proposals proposals;
     private final EffectThread worker;
     private boolean proposing;
     private boolean collecting;
     private boolean collected;
 
-    public DigestLogger(EffectState state, int applicationVersion, Proposals proposals, EffectThread worker) {
+    public DigestLogger(EffectState state, IntSupplier applicationVersion, Proposals proposals, EffectThread worker) {
         this.state = state;
         this.applicationVersion = applicationVersion;
         this.proposals = proposals;
@@ -27,7 +28,7 @@ public final class DigestLogger {
 
     /** @param again asks for another call */
     void advance(Runnable again) {
-        EffectEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);
+        EffectEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion.getAsInt());
         if (next == null) {
             return;
         }

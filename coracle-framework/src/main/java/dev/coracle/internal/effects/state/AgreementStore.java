@@ -5,9 +5,14 @@ public interface AgreementStore {
     /** Keeps nothing. */
     AgreementStore NONE = new AgreementStore() {};
 
-    /** The entries after {@code after}, up to {@code last}. */
-    record Range(long after, long last) {
-        public static final Range EMPTY = new Range(0, 0);
+    /**
+     * The entries after {@code after}, up to {@code last}.
+     *
+     * @param version the highest version of the application in which this member has agreed with a leader of that version
+     * @param spoiled the last entry of the digest at which a changed application has stopped after its snapshot had begun; otherwise 0
+     */
+    record Range(long after, long last, int version, long spoiled) {
+        public static final Range EMPTY = new Range(0, 0, 0, 0);
     }
 
     default Range read() {

@@ -25,6 +25,9 @@ public final class ChangeDetector {
 
     private volatile List<String> warnings = List.of();
 
+    /** The last entry with a command in this run's latest snapshot. */
+    private long pinnedIndex;
+
     ChangeDetector(int ownVersion, String group, AgreementStore store) {
         this.ownVersion = ownVersion;
         this.group = group;
@@ -44,26 +47,50 @@ public final class ChangeDetector {
         return range != null && recordedIndex < range.last();
     }
 
+    void onPin(long lastIndex) {
+        pinnedIndex = lastIndex;
+    }
+
+    /**
+     * The version for this leader's digests. After a rollback it stays the higher one, since the members that still have that would otherwise
+     * take themselves for the changed ones.
+     */
+    public int loggedVersion() {
+        AgreementStore.Range range = agreed;
+        return range == null ? ownVersion : Math.max(ownVersion, range.version());
+    }
+
     void onDigest(EffectEntry.Digest entry, boolean agrees) {
         AgreementStore.Range before = Objects.requireNonNull(agreed);
         if (!agrees) {
-            onDifference(entry, before.after() <= entry.after() && entry.last() <= before.last());
+            onDifference(entry, before);
         }
         if (entry.last() > before.last()) {
-            AgreementStore.Range range = new AgreementStore.Range(agrees ? before.after() : entry.last(), entry.last());
+            int version = agrees ? Math.min(ownVersion, entry.applicationVersion()) : 0;
+            AgreementStore.Range range = new AgreementStore.Range(
+                    agrees ? before.after() : entry.last(), entry.last(), Math.max(version, before.version()), 0);
             store.write(range);
             agreed = range;
         }
     }
 
-    private void onDifference(EffectEntry.Digest entry, boolean agreedBefore) {
+    private void onDifference(EffectEntry.Digest entry, AgreementStore.Range before) {
+        boolean agreedBefore = before.after() <= entry.after() && entry.last() <= before.last();
         String difference = "this application (version " + ownVersion + ") gives the entries " + (entry.after() + 1)
                 + " to " + entry.last() + " other effects than the log records (version " + entry.applicationVersion()
                 + "). ";
         if (ownVersion > entry.applicationVersion() || (ownVersion == entry.applicationVersion() && agreedBefore)) {
+            if (pinnedIndex > entry.after()) {
+                store.write(new AgreementStore.Range(before.after(), before.last(), before.version(), entry.last()));
+            }
             throw new EffectHandler.MismatchException(difference
                     + "It would repeat, lose or undo events, messages or timers. Nothing is lost: start the previous application"
                     + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). " + GUIDE);
+        }
+        if (before.spoiled() == entry.last()) {
+            throw new EffectHandler.MismatchException(difference
+                    + "A changed application has written this member's snapshot before it stopped. The other members have the right state:"
+                    + " replace this member, or on a host run `cluster repair`");
         }
         if (warnings.isEmpty()) {
             warnings = List.of(difference

@@ -55,6 +55,10 @@ final class EffectDigests {
         return recorded != 0;
     }
 
+    long last() {
+        return last;
+    }
+
     long recorded() {
         return recorded;
     }

@@ -234,6 +234,14 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     private void begin(EffectEntry.Begin begin, Origin before) {
         boolean same = before.hasBegunAs(begin.group());
         if (!same) {
+            state.pending().stream()
+                    .filter(each -> each.address().kind() != Address.Kind.TOPIC)
+                    .forEach(each -> LOG.warn(
+                            "\"{}\" is a copy of \"{}\", and does not send that group's pending messages to \"{}\": {}",
+                            begin.group(),
+                            before.group(),
+                            each.address().name(),
+                            each.count()));
             state.outboxes.dropMessages();
             state.received.clear();
         }
@@ -375,6 +383,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
 
     @Override
     public StateMachine.@Nullable PinnedState pin() {
+        detector.onPin(state.digests.last());
         return state.used ? state.pin() : null;
     }
 

@@ -45,6 +45,11 @@ record ReplicaContext(
     }
 
     @Override
+    public Optional<GroupContext> hostContext() {
+        return Optional.of(root);
+    }
+
+    @Override
     public Caller caller() {
         return network;
     }

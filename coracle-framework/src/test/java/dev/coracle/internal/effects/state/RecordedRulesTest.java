@@ -14,6 +14,9 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.state.EffectHandler;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -126,6 +129,38 @@ class RecordedRulesTest {
             assertThat(follower.rules.detector().warnings()).hasSize(1);
             assertThat(follower.rules.mayPin()).isTrue();
         }
+    }
+
+    @Test
+    void aLeaderThatHasGoneBackStopsNobody(@TempDir Path directory) {
+        AgreementStore store = new AgreementFile(World.real().disk(), directory, 1);
+        Member upgraded = new Member(2, 2, store).command("a 100");
+        upgraded.log(upgraded.rules.state().nextDigest(2));
+
+        Member leader = new Member(1, 1, store).command("a 100");
+        Member unchanged = new Member(2, 2).command("a 100");
+        unchanged.log(leader.rules.state().nextDigest(leader.rules.detector().loggedVersion()));
+
+        assertThat(unchanged.rules.detector().warnings()).hasSize(1);
+    }
+
+    @Test
+    void theSnapshotOfAChangedApplicationIsNeverServed(@TempDir Path directory) throws IOException {
+        EffectEntry.Digest recorded =
+                new Member(1, 1).command("a 100").rules.state().nextDigest(1);
+        AgreementStore store = new AgreementFile(World.real().disk(), directory, 1);
+        Member changed = new Member(2, 2, store).command("a 100");
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        changed.rules.pin().writeTo(snapshot);
+        assertThatThrownBy(() -> changed.log(recorded)).hasMessageContaining("start the previous application");
+
+        Member restored = new Member(1, 1, store);
+        restored.rules.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+        assertThatThrownBy(() -> restored.log(recorded)).hasMessageContaining("cluster repair");
+
+        Member replayed = new Member(1, 1, store).command("a 100");
+        replayed.log(recorded);
+        assertThat(replayed.rules.detector().warnings()).isEmpty();
     }
 
     @Test

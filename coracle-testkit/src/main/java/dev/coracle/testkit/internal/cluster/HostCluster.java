@@ -159,6 +159,8 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
         Host machine = processes.host(number);
+        // Small groups take their time from hosts that have no replica of them.
+        machine.synchronizeCalendar();
         RaftHostProcess process = new RaftHostProcess(boot(number), startedIds);
         running.put(number, process);
         process.process().atEnd(() -> running.remove(number));

@@ -1,0 +1,52 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.internal.local.GroupContacts;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * Chooses with whom a member compares its calendar: usually with its group. Fewer than three voters cannot outvote one, and every restored
+ * group begins so. Such a group asks other hosts, if there are enough.
+ */
+public record ClockPeers(Supplier<List<Member>> members, Caller caller, Optional<Hosts> hosts) {
+    private static final int MIN_VOTERS = 3;
+    private static final int MAX_OTHER_HOSTS = 4;
+
+    /** The way to the hosts of a hosted group. */
+    public record Hosts(GroupContacts contacts, Caller caller) {}
+
+    /**
+     * @param addresses of all who are asked, by id
+     * @param voters those whose answers count
+     * @param areHosts whether they are not of the group, which must then serve without them too
+     */
+    record Choice(Map<Long, String> addresses, List<Long> voters, Caller caller, boolean areHosts) {}
+
+    Choice choose(long ownId) {
+        List<Member> all = members.get();
+        List<Long> voters = all.stream()
+                .filter(member -> member.role() != Member.Role.LEARNER)
+                .map(Member::id)
+                .toList();
+        if (voters.size() < MIN_VOTERS && hosts.isPresent()) {
+            GroupContacts contacts = hosts.get().contacts();
+            Map<Long, String> chosen = new TreeMap<>(Map.of(ownId, contacts.ownAddress()));
+            contacts.recorded().entrySet().stream()
+                    .filter(host -> !host.getValue().equals(contacts.ownAddress()))
+                    .limit(MAX_OTHER_HOSTS)
+                    .forEach(host -> chosen.put(host.getKey(), host.getValue()));
+            if (chosen.size() >= MIN_VOTERS) {
+                return new Choice(
+                        chosen, List.copyOf(chosen.keySet()), hosts.get().caller(), true);
+            }
+        }
+        Map<Long, String> addresses = new TreeMap<>();
+        all.forEach(member -> addresses.put(member.id(), member.address()));
+        return new Choice(addresses, voters, caller, false);
+    }
+}
