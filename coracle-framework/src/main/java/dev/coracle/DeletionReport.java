@@ -30,7 +30,7 @@ public final class DeletionReport {
         return dropped;
     }
 
-    /** The groups that did not tell what they had pending, each with the reason. */
+    /** The groups that may have lost more, each with the reason: it did not answer, or refused messages were on their way back to it. */
     public Map<String, String> problems() {
         return problems;
     }
@@ -54,8 +54,7 @@ public final class DeletionReport {
                 lines.add(group + ": dropped timers: " + status.timers());
             }
         });
-        problems.forEach((group, reason) ->
-                lines.add(group + ": any pending effects were dropped, and it did not tell which: " + reason));
+        problems.forEach((group, reason) -> lines.add(group + ": effects may have been dropped: " + reason));
         return lines;
     }
 

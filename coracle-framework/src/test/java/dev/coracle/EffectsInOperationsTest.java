@@ -240,13 +240,37 @@ class EffectsInOperationsTest {
     }
 
     @Test
+    void aDeletionWaitsForRefusedMessagesAndLimitsLaterComparisons() throws IOException {
+        propose("shop", "plain");
+        client.restore(backup().get().only("shop").as("slow"));
+        pay("buyer", "slow");
+        propose("buyer", "send slow - refuse");
+
+        CompletableFuture<DeletionReport> deletion = client.deleteAndReport("buyer");
+        until(
+                "the refusal",
+                () -> client.client("buyer", Scripted.TYPE)
+                        .propose("plain")
+                        .handle((result, failure) -> failure != null)
+                        .join());
+        assertThat(client.gaps().join().hasGoneGroups()).isFalse();
+        client.effects("slow").releasePublishers().join();
+
+        assertThat(deletion.join().lines()).isEmpty();
+        assertThat(client.gaps().join().hasGoneGroups()).isTrue();
+    }
+
+    @Test
     void aReturnForADeletedSenderDoesNotReachItsSuccessor() throws IOException {
         // A copy holds the return for as long as the test needs.
         propose("shop", "plain");
         client.restore(backup().get().only("shop").as("slow"));
         propose("buyer", "send slow - refuse");
         until("the return", () -> !status("slow").backlogs().isEmpty());
-        client.delete("buyer").join();
+        try (HostClient impatient = open(1, Duration.ofSeconds(10))) {
+            assertThat(impatient.deleteAndReport("buyer").join().lines().toString())
+                    .contains("slow had refused messages and not returned them yet: 1");
+        }
         create("buyer");
         client.effects("slow").releasePublishers().join();
         until("the return is gone", () -> status("slow").backlogs().isEmpty());

@@ -118,6 +118,11 @@ final class EffectsCommand extends ClusterOperations.Operation {
                 report = RunningCluster.await(hosts.gaps());
             }
             print(report, out);
+            if (report.hasGoneGroups()) {
+                out.println(
+                        "warning: groups have been deleted, or replaced by copies. Messages that were exchanged with them after the"
+                                + " restored state may be lost, and no gap shows that; check your data");
+            }
             if (!report.gaps().isEmpty()) {
                 out.println(
                         "warning: these messages wait; correct your data, and go on with `cluster effects --accept-gaps`");

@@ -9,9 +9,11 @@ import java.util.TreeMap;
 public final class GapReport {
     private final List<Gap> gaps;
     private final Map<String, String> problems;
+    private final boolean hasGoneGroups;
 
     /** Coracle creates these; tests may too. */
-    public GapReport(List<Gap> gaps, Map<String, String> problems) {
+    public GapReport(List<Gap> gaps, Map<String, String> problems, boolean hasGoneGroups) {
+        this.hasGoneGroups = hasGoneGroups;
         this.gaps = List.copyOf(gaps);
         this.problems = Collections.unmodifiableMap(new TreeMap<>(problems));
     }
@@ -31,8 +33,18 @@ public final class GapReport {
         return List.copyOf(problems.keySet());
     }
 
+    /**
+     * Whether groups have been deleted, or replaced by copies. A restore or a recovery may then have lost messages that were exchanged with those,
+     * and no gap shows that. This includes a deleted group that was restored.
+     */
+    public boolean hasGoneGroups() {
+        return hasGoneGroups;
+    }
+
     @Override
     public String toString() {
-        return gaps + (problems.isEmpty() ? "" : "; not settled: " + problems);
+        return gaps
+                + (problems.isEmpty() ? "" : "; not settled: " + problems)
+                + (hasGoneGroups ? "; groups that are gone were not compared" : "");
     }
 }

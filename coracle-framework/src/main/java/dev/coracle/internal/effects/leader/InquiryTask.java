@@ -70,6 +70,13 @@ public record InquiryTask<T>(
     static final Question<List<PendingTimer>> TIMERS =
             new Question<>(4, InquiryTask::listTimers, InquiryTask::writeTimers, InquiryTask::readTimers);
 
+    private static final Question<Long> RETURN_COUNT =
+            new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.writer, EVENT_COUNT.reader);
+
+    public static InquiryTask<Long> returnsTo(String sender) {
+        return new InquiryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
+    }
+
     public static InquiryTask<Positions> positionsOf(String group) {
         return new InquiryTask<>(POSITIONS, group, EffectId.NONE, null);
     }
@@ -80,7 +87,7 @@ public record InquiryTask<T>(
 
     public static InquiryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
         int number = in.int8("question");
-        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS)) {
+        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT)) {
             if (known.number == number) {
                 return new InquiryTask<>(known, in.text("name"), Item.readId(in), state);
             }

@@ -40,6 +40,9 @@ public final class OutboxDispatcher {
         long batchBytes = BATCH_BYTES;
     }
 
+    /** Why the batch that ends with an effect has failed. */
+    private record Problem(EffectId last, String text) {}
+
     private final EffectState state;
     private final BatchSender publishers;
     private final BatchSender messages;
@@ -47,7 +50,7 @@ public final class OutboxDispatcher {
     private final EffectThread worker;
     private final MemberLog log;
     private final Map<Address, Progress> outboxes = new HashMap<>();
-    private final Map<Address, String> problems = new ConcurrentHashMap<>();
+    private final Map<Address, Problem> problems = new ConcurrentHashMap<>();
 
     public OutboxDispatcher(
             EffectState state,
@@ -64,9 +67,10 @@ public final class OutboxDispatcher {
         acknowledgements = new Acknowledgements(proposals, worker);
     }
 
-    /** Why the last batch for an address has failed; empty if it has not. Thread-safe. */
+    /** Why the last batch for an address has failed; empty if it has not, or was dropped since. Thread-safe. */
     String problemOf(Address address) {
-        return problems.getOrDefault(address, "");
+        Problem problem = problems.get(address);
+        return problem == null || state.countUpTo(address, problem.last) == 0 ? "" : problem.text;
     }
 
     /** @param again asks for another call */
@@ -121,7 +125,7 @@ public final class OutboxDispatcher {
         String problem = Message.shortened(
                         address.kind() == Address.Kind.TOPIC ? failure.text() : ReplicaRow.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");
-        problems.put(address, problem);
+        problems.put(address, new Problem(batch.last(), problem));
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
         if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {
             log.delay(EffectReport.nameOf(address) + " wait: " + problem);

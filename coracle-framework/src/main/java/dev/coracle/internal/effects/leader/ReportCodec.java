@@ -84,12 +84,14 @@ public final class ReportCodec {
     public static byte[] encode(GapReport report) {
         ByteWriter out = new ByteWriter();
         writeGaps(report.gaps(), out);
-        return writeProblems(report.problems(), out).toByteArray();
+        return writeProblems(report.problems(), out)
+                .bool(report.hasGoneGroups())
+                .toByteArray();
     }
 
     public static GapReport decodeGaps(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
-        return new GapReport(readGaps(in), readProblems(in));
+        return new GapReport(readGaps(in), readProblems(in), in.bool("hasGoneGroups"));
     }
 
     public static byte[] encode(DeletionReport report) {

@@ -226,6 +226,11 @@ public final class EffectState {
         return outboxes.hasPending(recipient);
     }
 
+    /** How many refused messages are on their way back to a group or a set. */
+    public synchronized long countReturns(String sender) {
+        return outboxes.countReturns(sender);
+    }
+
     /** The timers that may fire now, in their order. */
     public synchronized List<Item> dueTimers(long nowMillis, int limit) {
         return timers.first(limit, timer -> timer.timeMillis() <= nowMillis && digests.covers(timer));

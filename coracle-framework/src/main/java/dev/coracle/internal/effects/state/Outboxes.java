@@ -142,6 +142,17 @@ final class Outboxes {
         return addressesOf(recipient, shards.get(recipient)).stream().anyMatch(address -> size(address) > 0);
     }
 
+    long countReturns(String recipient) {
+        long count = 0;
+        for (Address address : addressesOf(recipient, shards.get(recipient))) {
+            Outbox outbox = outboxes.get(address);
+            for (int place = 0; outbox != null && place < outbox.size(); place++) {
+                count += Message.typeOf(outbox.get(place).payload()).isEmpty() ? 1 : 0;
+            }
+        }
+        return count;
+    }
+
     private static List<Address> addressesOf(String recipient, @Nullable Integer count) {
         return count == null
                 ? List.of(new Address(Address.Kind.UNRESOLVED, recipient))

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Lets the effects of groups leave before their deletion. The groups first refuse commands only, so that due timers fire and shards still
@@ -51,8 +52,7 @@ final class EffectDrain {
         long nowNanos = editor.timing().nanoTime();
         long waitNanos = Math.min((deadlineNanos - nowNanos) / 2, MAX_WAIT_NANOS);
         long pauseNanos = editor.timing().tickNanos() / 50;
-        poll(
-                ControlTask.Action.REFUSE_COMMANDS,
+        awaitEffectsAndReturns(
                 nowNanos + waitNanos / 3,
                 pauseNanos,
                 () -> poll(ControlTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
@@ -62,9 +62,43 @@ final class EffectDrain {
                                         Failure.Kind.TIMED_OUT,
                                         "the group refuses commands, but is not deleted yet, since its events or messages are still leaving. Repeat the request"));
                     } else {
-                        next.run();
+                        findReturns(search -> {
+                            String loss = search.describeLoss();
+                            if (!loss.isEmpty()) {
+                                problems.putIfAbsent(groups.get(0).name(), loss);
+                            }
+                            next.run();
+                        });
                     }
                 }));
+    }
+
+    /** A refused message is a command of its sender, and may have further effects. */
+    private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
+        poll(
+                ControlTask.Action.REFUSE_COMMANDS,
+                endNanos,
+                pauseNanos,
+                () -> findReturns(search -> {
+                    if (search.pending.isEmpty() || endNanos - editor.timing().nanoTime() <= 0) {
+                        next.run();
+                    } else {
+                        editor.schedule(
+                                () -> awaitEffectsAndReturns(endNanos, pauseNanos, next),
+                                editor.timing().tickNanos());
+                    }
+                }));
+    }
+
+    private void findReturns(Consumer<ReturnSearch> next) {
+        ReturnSearch search = new ReturnSearch(leaders, editor.state());
+        List<GroupRow> senders = groups.stream()
+                .filter(group -> {
+                    EffectsStatus status = statuses.get(group.name());
+                    return status != null && status.active() && !notClosed.contains(group.name());
+                })
+                .toList();
+        search.run(senders, leaders.partOf(deadlineNanos, 6), () -> next.accept(search));
     }
 
     private void poll(ControlTask.Action step, long endNanos, long pauseNanos, Runnable next) {

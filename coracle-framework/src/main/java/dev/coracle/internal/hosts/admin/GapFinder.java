@@ -53,12 +53,13 @@ public final class GapFinder {
         long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
         editor.catchUp(
                 leaders.partOf(deadlineNanos, 2),
-                Replies.onDone(bounded, state -> search(state).run(accepts, endNanos, bounded::done)));
+                Replies.onDone(bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
     }
 
-    private GapSearch search(CatalogueState state) {
+    /** @param ofAll whether to compare groups that were not restored too, between which a changed rule can leave a gap */
+    private GapSearch search(CatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();
-        return new GapSearch(leaders, state, row -> sends && (allRestored || row.isRestored()));
+        return new GapSearch(leaders, state, row -> sends && (ofAll || allRestored || row.isRestored()));
     }
 
     /** Called on the root group's worker with each state that the host follows. */
@@ -92,7 +93,7 @@ public final class GapFinder {
             searchLater(own);
             return;
         }
-        search(editor.state()).run(false, editor.timing().nanoTime() + TimeUnit.MINUTES.toNanos(1), report -> {
+        search(editor.state(), false).run(false, editor.timing().nanoTime() + TimeUnit.MINUTES.toNanos(1), report -> {
             if (own == generation
                     && (!report.gaps().isEmpty() || !report.problems().isEmpty() || --searchesLeft > 0)) {
                 searchLater(own);

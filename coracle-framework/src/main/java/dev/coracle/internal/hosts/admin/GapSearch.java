@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Finds the gaps in the messages between all groups, with one question to each. A restored sender may have forgotten a recipient, so
@@ -44,12 +45,20 @@ final class GapSearch {
     }
 
     void run(boolean accepts, long deadlineNanos, Consumer<GapReport> next) {
-        Runnable report = () -> next.accept(new GapReport(List.copyOf(gaps), problems));
+        Runnable report = () -> next.accept(new GapReport(List.copyOf(gaps), problems, hasGoneGroups()));
         Runnable last = accepts ? () -> leaders.sendAll(acceptances(), deadlineNanos, report) : report;
         leaders.sendAll(
                 inquiries(),
                 leaders.partOf(deadlineNanos, 2),
                 () -> leaders.sendAll(comparisons(), leaders.partOf(deadlineNanos, accepts ? 2 : 1), last));
+    }
+
+    private boolean hasGoneGroups() {
+        Set<Long> living = positions.values().stream().map(Positions::identity).collect(Collectors.toSet());
+        return positions.values().stream()
+                .anyMatch(known -> catalogue.deleted() > 0
+                        || (problems.isEmpty()
+                                && !living.containsAll(known.received().keySet())));
     }
 
     private List<LeaderRequests.Request<Positions>> inquiries() {

@@ -33,7 +33,7 @@ class CallFormatsTest {
                 line(
                         "deletion",
                         ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
-                line("gaps", ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent")))),
+                line("gaps", ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
                 line(
                         "positions",
                         exchange(InquiryTask.positionsOf("a"), new Positions(7, Map.of("b", ID), Map.of(8L, ID)))),

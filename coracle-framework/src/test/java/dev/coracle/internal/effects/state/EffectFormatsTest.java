@@ -171,7 +171,7 @@ class EffectFormatsTest {
         assertThat(ReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
         assertThat(ReportCodec.decodeDeletion("a", new byte[] {1}).unanswered()).containsExactly("a");
         mutate(deletion, bytes -> ReportCodec.decodeDeletion("a", bytes));
-        mutate(ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"))), ReportCodec::decodeGaps);
+        mutate(ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)), ReportCodec::decodeGaps);
         ByteWriter positions = new ByteWriter();
         state(0).positions().write(positions);
         mutate(positions.toByteArray(), bytes -> Positions.read(new ByteReader(bytes)));

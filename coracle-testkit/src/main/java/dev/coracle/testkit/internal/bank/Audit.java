@@ -163,6 +163,11 @@ final class Audit implements Reports {
     }
 
     @Override
+    public synchronized void onGoneGroups() {
+        ledger.onGoneGroups();
+    }
+
+    @Override
     public synchronized void beforeRelease(String group) {
         Optional.ofNullable(ledger.current().get(group)).ifPresent(life -> life.isHeld = false);
     }

@@ -5,6 +5,7 @@ import dev.coracle.testkit.internal.operations.Backup;
 import dev.coracle.testkit.internal.operations.Change;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +57,7 @@ final class Ledger {
     /** The backup of that restore; null before the first. */
     private @Nullable Contents founding;
 
+    private final Set<Life> reportedAsGone = new HashSet<>();
     private int moments;
 
     Ledger(Findings findings) {
@@ -115,13 +117,18 @@ final class Ledger {
         return life;
     }
 
-    /** Whether the operator has deleted a group that had a line. A later restore of an older state does not take that back. */
+    void onGoneGroups() {
+        lives.stream().filter(life -> life.isDeleted).forEach(reportedAsGone::add);
+    }
+
+    /** Whether a group that had a line was deleted, and a search for gaps has said since that it cannot compare with such groups. */
     boolean wasDeleted(Booking line) {
         Life author = authorOf(line);
         return !author.isLeftBehind
                 && lives.stream()
-                        .anyMatch(
-                                life -> life.isDeleted && life.name.equals(author.name) && life.journal.contains(line));
+                        .anyMatch(life -> reportedAsGone.contains(life)
+                                && life.name.equals(author.name)
+                                && life.journal.contains(line));
     }
 
     void onBooked(Life life, List<Booking> journal) {

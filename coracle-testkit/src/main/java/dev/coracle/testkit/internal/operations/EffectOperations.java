@@ -37,6 +37,9 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
     private List<Gap> gapsOf(String what, Function<HostClient, CompletableFuture<GapReport>> call) {
         GapReport report = waiting.call(what, () -> call.apply(fleet.client()));
         report.gaps().forEach(business.reports()::onGap);
+        if (report.hasGoneGroups()) {
+            business.reports().onGoneGroups();
+        }
         return report.gaps();
     }
 

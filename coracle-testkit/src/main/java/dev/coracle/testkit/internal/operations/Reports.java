@@ -45,6 +45,9 @@ public interface Reports {
     /** The status has named two groups that disagree about their messages. Neither has a change under way. */
     void onGap(Gap gap);
 
+    /** The search for gaps has said that it cannot compare with groups that are gone. */
+    void onGoneGroups();
+
     void beforeRelease(String group);
 
     /** The events from one id up to and including another may be dropped. */

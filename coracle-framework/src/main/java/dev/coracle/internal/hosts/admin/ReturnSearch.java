@@ -1,0 +1,77 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.leader.InquiryTask;
+import dev.coracle.internal.effects.state.Message;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Finds the refused messages of a group or a set that its recipients have not returned yet. Used once, on the root group's worker. */
+final class ReturnSearch {
+    private final LeaderRequests leaders;
+    private final CatalogueState catalogue;
+    private final Set<String> recipients = new TreeSet<>();
+
+    /** By recipient, without those that have none. */
+    final Map<String, Long> pending = new TreeMap<>();
+
+    final Set<String> silent = new TreeSet<>();
+
+    ReturnSearch(LeaderRequests leaders, CatalogueState catalogue) {
+        this.leaders = leaders;
+        this.catalogue = catalogue;
+    }
+
+    /** @param senders shards of one set, or a single group */
+    void run(List<GroupRow> senders, long deadlineNanos, Runnable next) {
+        leaders.sendAll(
+                senders.stream()
+                        .map(sender -> request(
+                                sender,
+                                InquiryTask.positionsOf(sender.name()),
+                                known -> recipients.addAll(known.delivered().keySet())))
+                        .toList(),
+                leaders.partOf(deadlineNanos, 2),
+                () -> leaders.sendAll(
+                        senders.isEmpty()
+                                ? List.of()
+                                : counts(GroupNames.setOf(senders.get(0).name())),
+                        deadlineNanos,
+                        next));
+    }
+
+    private List<LeaderRequests.Request<Long>> counts(String sender) {
+        return recipients.stream()
+                .filter(name -> !GroupNames.setOf(name).equals(sender))
+                .flatMap(name -> Stream.ofNullable(catalogue.group(name)))
+                .map(row -> request(row, InquiryTask.returnsTo(sender), count -> {
+                    if (count > 0) {
+                        pending.put(row.name(), count);
+                    }
+                }))
+                .toList();
+    }
+
+    private <T> LeaderRequests.Request<T> request(GroupRow group, InquiryTask<T> task, Consumer<T> onAnswer) {
+        return new LeaderRequests.Request<>(group, task, onAnswer, failure -> silent.add(group.name()));
+    }
+
+    /** Empty if no return is lost with the senders. */
+    String describeLoss() {
+        List<String> parts = new ArrayList<>();
+        pending.forEach(
+                (group, count) -> parts.add(group + " had refused messages and not returned them yet: " + count));
+        if (!silent.isEmpty()) {
+            parts.add(silent + " did not tell whether they had refused messages");
+        }
+        return Message.shortened(String.join("; ", parts));
+    }
+}
