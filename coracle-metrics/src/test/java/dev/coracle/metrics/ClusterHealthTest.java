@@ -59,7 +59,7 @@ class ClusterHealthTest {
         memberEvents.observed(3, false);
         memberEvents.reported(reports("ok ok dead"), beforeReturn);
         for (int i = 0; i < 100; i++) {
-            history.happened(Severity.WARNING, "slow");
+            history.happened(i % 2 == 0 ? Severity.WARNING : Severity.INFO, "slow");
         }
         assertThat(history.events())
                 .hasSize(50)

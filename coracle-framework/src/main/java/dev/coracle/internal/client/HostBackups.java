@@ -150,7 +150,7 @@ public final class HostBackups {
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
-        if (selection.covers(catalogue)) {
+        if (selection.covers(catalogue) && !unconfirmed) {
             calls.recordBackup(hosts.get(0), out);
         }
     }
