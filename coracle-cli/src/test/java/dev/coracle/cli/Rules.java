@@ -246,7 +246,7 @@ record Rules(String root) {
             new Module("framework", "", "core", "codec", "node", "wal", "transport-grpc"),
             new Module("store", ".store..", "core", "codec", "node", "framework"),
             new Module("etcd", ".etcd..", "core", "codec", "node", "transport-grpc", "framework", "store"),
-            new Module("metrics", ".metrics..", "core", "node", "framework", "store"),
+            new Module("metrics", ".metrics..", "core", "codec", "node", "framework", "store"),
             new Module("rocksdb", ".rocksdb..", "core", "codec", "node", "framework"),
             new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-grpc", "framework"),
             new Module(

@@ -2,7 +2,6 @@ package dev.coracle.internal.process;
 
 import dev.coracle.World;
 import dev.coracle.internal.backup.BackupSender;
-import dev.coracle.internal.backup.LastBackup;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -25,7 +24,7 @@ final class CallDispatcher implements CallHandler {
     private final PeerAdmission admission;
     private final VersionFloor floor;
     private final BackupSender backups;
-    private final LastBackup lastBackup;
+    private final BackupRecorder lastBackup;
     private final World.Worker worker;
     private final Settings<?, ?, ?> settings;
     private final DataDirectory directory;
@@ -35,7 +34,7 @@ final class CallDispatcher implements CallHandler {
             PeerAdmission admission,
             VersionFloor floor,
             BackupSender backups,
-            LastBackup lastBackup,
+            BackupRecorder lastBackup,
             World.Worker worker,
             Settings<?, ?, ?> settings,
             DataDirectory directory) {

@@ -104,7 +104,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     private final MembershipRecorder recorder;
     private final RootProtocol protocol;
     private final BackupSender backups;
-    private final LastBackup lastBackup;
+    private final BackupRecorder lastBackup;
 
     private final NodeSlot node;
     private final GroupEngine<C, R, S> root;
@@ -228,7 +228,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         recorder = new MembershipRecorder(node, root.replica(), directory, contacts, lifecycle, worker, timing);
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
-        lastBackup = new LastBackup(directory, root.view()::members, network, resources.backupWorker, timer, timing);
+        lastBackup =
+                new BackupRecorder(directory, root.view()::members, network, resources.backupWorker, timer, timing);
         root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
     }
 

@@ -174,7 +174,7 @@ public enum CallKind {
     /** The catalogue as the receiver has applied it, for a backup without a majority of the hosts. */
     KNOWN_CATALOGUE(120, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Tells or asks when the last backup was completed; see {@code LastBackup}. */
+    /** Tells or asks when the last backup was completed; see {@code BackupRecorder}. */
     LAST_BACKUP(127, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Stands for every number that this version does not know. Never sent. */

@@ -1,0 +1,159 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.LastBackup;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the time of the last backup. It is not in the log, so that it needs neither a majority nor a level.
+ * Each process keeps it in its directory, and the processes exchange it: after a backup, and while somebody reads it. Thread-safe.
+ */
+final class BackupRecorder implements LastBackup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final long EXCHANGE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** A time that lies further ahead is ignored. Otherwise one wrong calendar would hide that backups have ceased. */
+    private static final long MAX_AHEAD_MILLIS = TimeUnit.HOURS.toMillis(1);
+
+    private final DataDirectory directory;
+    private final Supplier<List<Member>> members;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    // Guarded by this.
+    private long knownMillis;
+    private long nextExchangeNanos;
+
+    /** @param worker may wait for the disk */
+    BackupRecorder(
+            DataDirectory directory,
+            Supplier<List<Member>> members,
+            Caller caller,
+            World.Worker worker,
+            RequestTimer timer,
+            Timing timing) {
+        this.directory = directory;
+        this.members = members;
+        this.caller = caller;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+        knownMillis = directory.lastBackupMillis();
+        nextExchangeNanos = timing.nanoTime();
+    }
+
+    private static byte[] encode(long millis) {
+        return new ByteWriter().int64(millis).toByteArray();
+    }
+
+    @Override
+    public Optional<Instant> time() {
+        if (maybeBeginExchange()) {
+            timer.schedule(
+                    () -> {
+                        var unused = exchange();
+                    },
+                    0);
+        }
+        long millis = known();
+        return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+    }
+
+    private synchronized boolean maybeBeginExchange() {
+        if (timing.nanoTime() - nextExchangeNanos < 0) {
+            return false;
+        }
+        nextExchangeNanos = timing.nanoTime() + EXCHANGE_NANOS;
+        return true;
+    }
+
+    @Override
+    public void completed(Runnable next) {
+        soon(CompletableFuture.allOf(learn(timing.clock().timeMillis()), exchange()), next);
+    }
+
+    /** Both the request and the reply are a time in milliseconds, or 0 for none. Later versions may add bytes. */
+    void handle(ByteReader in, Responder responder) throws MalformedException {
+        long millis = in.int64("timeMillis");
+        Runnable reply = () -> responder.answer(encode(known()));
+        if (millis == NOW) {
+            completed(reply);
+        } else {
+            soon(learn(millis), reply);
+        }
+    }
+
+    private void soon(CompletableFuture<?> work, Runnable next) {
+        if (!work.isDone()) {
+            timer.schedule(() -> work.cancel(false), timing.electionNanos());
+        }
+        var unused = work.whenComplete((done, failure) -> next.run());
+    }
+
+    /** Fails if a member is down or older. */
+    private CompletableFuture<?> exchange() {
+        if (timer.isClosed() || directory.member().dialect() != Dialect.NATIVE) {
+            return CompletableFuture.completedFuture(Done.DONE);
+        }
+        Duration timeout = Duration.ofNanos(timing.requestNanos());
+        return CompletableFuture.allOf(members.get().stream()
+                .filter(member -> member.id() != directory.member().id())
+                .map(member -> Calls.send(caller, 0, member.address(), CallKind.LAST_BACKUP, encode(known()), timeout)
+                        .thenApply(Calls.decoding(member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
+                        .thenCompose(this::learn))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletableFuture<Done> learn(long millis) {
+        synchronized (this) {
+            if (millis <= known() || isAhead(millis)) {
+                return CompletableFuture.completedFuture(Done.DONE);
+            }
+            knownMillis = millis;
+        }
+        return CompletableFuture.completedFuture(Done.DONE).thenApplyAsync(begun -> store(), worker::execute);
+    }
+
+    private Done store() {
+        try {
+            directory.setLastBackupMillis(known());
+        } catch (StorageException e) {
+            LOG.warn("the time of the last backup cannot be recorded: {}", e.getMessage());
+        }
+        return Done.DONE;
+    }
+
+    private synchronized long known() {
+        return isAhead(knownMillis) ? 0 : knownMillis;
+    }
+
+    private boolean isAhead(long millis) {
+        return millis > timing.clock().timeMillis() + MAX_AHEAD_MILLIS;
+    }
+}
