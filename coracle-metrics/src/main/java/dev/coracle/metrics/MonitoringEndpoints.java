@@ -123,7 +123,8 @@ public final class MonitoringEndpoints {
         if (now == null) {
             return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
         }
-        if (now.leader() == 0) {
+        // A host whose groups serve needs no leader of the hosts.
+        if (now.leader() == 0 && !now.isReady()) {
             return text(503, "the member knows no leader");
         }
         long lag = LatestStatus.lag(now);
