@@ -333,7 +333,16 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Keeps the hosts from beginning or undoing moves by themselves, until {@link #resumeMoves}. Those under way go on. Fails with
+     * Undoes the move of a group that is under way. The hosts keep the group from that target for 120 election timeouts, and choose
+     * another if it needs one. Fails with an {@link IOException} that has the reason.
+     */
+    public CompletableFuture<@Nullable Void> cancelMove(String group) {
+        return placement.cancelMove(group);
+    }
+
+    /**
+     * Keeps the hosts from beginning or undoing moves by themselves, until {@link #resumeMoves}. Those under way go on, and
+     * groups still get the copies that they are missing. Fails with
      * an {@link IOException} that has the reason.
      */
     public CompletableFuture<@Nullable Void> pauseMoves() {
@@ -348,7 +357,7 @@ public final class HostClient implements AutoCloseable {
     /**
      * Makes a host a learner, and completes when its replicas have moved to the others. It stays a member, and gets replicas again
      * if it is {@linkplain MemberChanges#promote promoted}. May take as long as {@link #remove}. The moves go on after a timeout, and the
-     * call can be repeated.
+     * call can be repeated. It is refused if the replicas do not fit into the other hosts.
      */
     public CompletableFuture<@Nullable Void> drain(long hostId) {
         return rootRequests.sendVoid(MemberChanges.none().demote(hostId).task(), removalTimeout());

@@ -14,7 +14,7 @@ public interface PlacementDetails {
         /** The most that its heap can hold; 0 if that is not known. */
         long heapBytes();
 
-        /** What its heap held after the last garbage collection. */
+        /** An estimate of the live objects in its heap, by the last garbage collection. */
         long usedHeapBytes();
 
         /** The free space of its disk; -1 if that is not known. */

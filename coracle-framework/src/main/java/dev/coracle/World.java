@@ -113,6 +113,14 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             return 0;
         }
 
+        /** How many bytes of the {@link #heap} are in use now, including garbage; 0 if that is not known. Must be cheap. */
+        default long usedHeapBytes() {
+            return liveHeapBytes();
+        }
+
+        /** Collects all garbage if it can, so that {@link #liveHeapBytes} is exact. May pause the process. */
+        default void collectGarbage() {}
+
         /**
          * Creates the pools on which all groups of a host run.
          *

@@ -43,6 +43,7 @@ import picocli.CommandLine.Spec;
             GroupOperations.Restart.class,
             PlacementOperations.Show.class,
             PlacementOperations.Move.class,
+            PlacementOperations.Cancel.class,
             PlacementOperations.Drain.class,
             PlacementOperations.Pause.class,
             PlacementOperations.Resume.class,

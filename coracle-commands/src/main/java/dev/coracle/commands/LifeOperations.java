@@ -23,13 +23,6 @@ final class LifeOperations {
 
     private LifeOperations() {}
 
-    static void warnOfPause(HostClient hosts, PrintWriter out) {
-        if (RunningCluster.await(hosts.placement()).paused()) {
-            out.println(
-                    "warning: moves are paused, so a group with a number of replicas keeps only one until `cluster resume-moves`");
-        }
-    }
-
     @Command(name = "create", description = "Creates a group, unless it exists, and waits until it takes commands.")
     static final class Create extends GroupOperations.Operation {
         @Parameters(paramLabel = "NAME", description = "The group's name.")
@@ -153,7 +146,7 @@ final class LifeOperations {
                             "warning: if the replaced store had revisions of 16 digits, its tokens have now fallen. Then reset the"
                                     + " last token in each resource that checks them, and restart etcd's clients");
                 }
-                warnOfPause(hosts, out);
+
                 EffectsCommand.warnOfGaps(hosts, out);
                 return 0;
             } catch (IOException e) {

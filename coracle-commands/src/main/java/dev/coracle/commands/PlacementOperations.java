@@ -60,6 +60,19 @@ final class PlacementOperations {
         }
     }
 
+    @Command(name = "cancel-move", description = "Undoes the move of a group that is under way.")
+    static final class Cancel extends GroupOperations.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            RunningCluster.await(hosts.cancelMove(group));
+            out.println("the move is cancelled; the hosts may try it again later");
+            return 0;
+        }
+    }
+
     @Command(
             name = "drain",
             description =
@@ -100,7 +113,8 @@ final class PlacementOperations {
 
     @Command(
             name = "pause-moves",
-            description = "Keeps the hosts from beginning moves by themselves. Those under way go on.")
+            description =
+                    "Keeps the hosts from beginning moves by themselves, except for missing copies. Those under way go on.")
     static final class Pause extends GroupOperations.Operation {
         @Override
         int run(HostClient hosts, PrintWriter out) {

@@ -52,7 +52,6 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
             }
             out.println("done; `cluster groups " + name + "` shows when it has all its replicas again");
         }
-        LifeOperations.warnOfPause(hosts, out);
         if (well) {
             EffectsCommand.warnOfGaps(hosts, out);
         } else {

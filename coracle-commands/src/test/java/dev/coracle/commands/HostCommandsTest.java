@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -309,6 +311,51 @@ class HostCommandsTest {
                         assertThat(run(line)).as(output).isNotZero();
                         assertThat(output).contains(reason).doesNotContain("Exception");
                     });
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aCommandThatChangesNothingOrIsRefusedLeavesTheLevelAlone(@TempDir Path root) throws Exception {
+        Path directory = root.resolve("host");
+
+        Map<String, String> arguments = Map.ofEntries(
+                Map.entry("move", "carts/0 --from=1 --to=2"),
+                Map.entry("cancel-move", "carts/0"),
+                Map.entry("drain", "1"),
+                Map.entry("create", "other --type=unknown"),
+                Map.entry("delete", "carts --yes"),
+                Map.entry("repair", "carts/0 --on=1"),
+                Map.entry("recover-group", "carts/0 --yes"),
+                Map.entry("backup", root + "/all"),
+                Map.entry("restore-groups", root + "/all"),
+                Map.entry("remove", "9"),
+                Map.entry("promote", "1"),
+                Map.entry("demote", "1"),
+                Map.entry("can-stop", "1"),
+                Map.entry("replace", "1"),
+                Map.entry("restart", "1"),
+                Map.entry("snapshot", "1"),
+                Map.entry("transfer", "1"),
+                Map.entry("require", "--level=5"));
+        // These change something by their nature, never end, or need a stopped host.
+        Set<String> others = Set.of("pause-moves", "watch", "restore", "recover");
+        try (RaftHost host = start(directory)) {
+            host.awaitLeaders(Duration.ofSeconds(30)).join();
+            String before = Files.readString(directory.resolve("cluster"));
+            for (String command : new TreeSet<>(
+                    new CommandLine(new ClusterCommand()).getSubcommands().keySet())) {
+                if (!others.contains(command)) {
+                    String line = "cluster " + command + " --at=" + host.raftAddress() + " "
+                            + arguments.getOrDefault(command, "");
+                    assertThat(run(line.trim().split(" ", -1)))
+                            .as(line + ": " + output)
+                            .isNotEqualTo(CommandLine.ExitCode.USAGE);
+                    assertThat(Files.readString(directory.resolve("cluster")))
+                            .as(line)
+                            .isEqualTo(before);
+                }
+            }
         }
     }
 }

@@ -265,5 +265,11 @@ public enum Invariant {
     MAJORITY_TIME,
 
     /** The money of a bank is exact and each event arrives, or else an operation or the status has said what is missing. */
-    LOSSES_ARE_REPORTED
+    LOSSES_ARE_REPORTED,
+
+    /** A move begins only if the group's snapshot fits into the heap and the disk of its target. */
+    MOVES_FIT,
+
+    /** A host gives up an arriving replica that is larger than estimated, before its heap is full. */
+    HEAPS_KEEP_ROOM
 }

@@ -12,6 +12,7 @@ import dev.coracle.testkit.internal.run.EffectsRun;
 import dev.coracle.testkit.internal.run.HostRun;
 import dev.coracle.testkit.internal.run.OperationsRun;
 import dev.coracle.testkit.internal.run.PodRun;
+import dev.coracle.testkit.internal.run.RoomRun;
 import dev.coracle.testkit.internal.run.SeedRun;
 import dev.coracle.testkit.internal.run.StoreRun;
 import dev.coracle.testkit.internal.run.WorkloadRun;
@@ -146,14 +147,17 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a simulation of up to nine hosts in up to three zones, whose groups have {@linkplain dev.coracle.GroupType#replicas
-     * numbers of replicas} that are moved during the faults. A quarter of the seeds run the groups of {@link #ofEffects}, and the others
+     * numbers of replicas} that are moved during the faults. A quarter of the seeds run the groups of {@link #ofEffects}, an eighth
+     * groups of unequal sizes on hosts with little room, and the others
      * those of {@link #ofHosts()}.
      */
     public static Simulation<?, ?, ?> ofPlacement() {
         return new Simulation<>(
                 (seed, options) -> seed % 4 == 3
                         ? new EffectsRun(seed, options, true)
-                        : new HostRun<>(() -> new RegisterWorkload(100), seed, options, true, true),
+                        : seed % 8 == 0 && options.hosts() == 0
+                                ? new RoomRun(seed, options)
+                                : new HostRun<>(() -> new RegisterWorkload(100), seed, options, true, true),
                 EnumSet.allOf(Fault.class),
                 0,
                 Plan.ALL,

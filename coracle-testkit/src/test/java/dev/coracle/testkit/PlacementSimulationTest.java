@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 class PlacementSimulationTest {
     /** The calls of hosts and their clients that only this simulation makes. */
     static final Set<String> CALLS = Set.of(
+            "HostClient.cancelMove/1",
             "HostClient.create/2",
             "HostClient.delete/1",
             "HostClient.drain/1",

@@ -249,4 +249,10 @@ public record CatalogueState(
             throw new MalformedException("catalogue", String.valueOf(e.getMessage()));
         }
     }
+
+    /** The same rows with other voters, for planning ahead. */
+    public CatalogueState withHosts(List<Long> voters) {
+        return new CatalogueState(
+                voters.stream().sorted().toList(), groups, shards, nextGroup, nextKey, paused, deletions);
+    }
 }

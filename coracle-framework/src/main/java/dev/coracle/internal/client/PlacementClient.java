@@ -29,6 +29,10 @@ public record PlacementClient(OperatorCalls calls) {
                 CallKind.MOVE_REPLICA, new ByteWriter().text(group).int64(from).int64(to));
     }
 
+    public CompletableFuture<@Nullable Void> cancelMove(String group) {
+        return withoutResult(CallKind.CANCEL_MOVE, new ByteWriter().text(group));
+    }
+
     public CompletableFuture<@Nullable Void> setPaused(boolean paused) {
         return withoutResult(CallKind.PAUSE_MOVES, new ByteWriter().bool(paused));
     }
@@ -91,7 +95,9 @@ public record PlacementClient(OperatorCalls calls) {
                         ? new IOException(address + " " + Phrase.OLDER_HOST.words()
                                 + (kind == CallKind.GAPS
                                         ? ", which finds a gap only with its next message"
-                                        : ", which has all groups on all hosts"))
+                                        : kind == CallKind.CANCEL_MOVE
+                                                ? ", which cannot cancel a move"
+                                                : ", which has all groups on all hosts"))
                         : OperatorCalls.asIoException(error)));
     }
 

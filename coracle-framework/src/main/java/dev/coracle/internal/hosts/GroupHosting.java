@@ -15,6 +15,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.hosts.admin.GroupAdmin;
 import dev.coracle.internal.hosts.replicas.GroupReports;
+import dev.coracle.internal.hosts.replicas.HeapGauge;
 import dev.coracle.internal.hosts.replicas.HostFiles;
 import dev.coracle.internal.hosts.replicas.HostHealth;
 import dev.coracle.internal.hosts.replicas.OwnProfile;
@@ -86,7 +87,7 @@ final class GroupHosting implements Hosting {
             ReplicaSet replicas,
             GroupReports reports,
             HostHealth health,
-            OwnProfile profile,
+
             BackupSender backups,
             CutSender cuts,
             GroupAdmin admin,
@@ -160,6 +161,7 @@ final class GroupHosting implements Hosting {
             throws StartException, StorageException {
         HostFiles files =
                 new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
+        HeapGauge heap = new HeapGauge(world.threads(), world.clock());
         OwnProfile profile = new OwnProfile(
                 root.node().id(),
                 settings.zone,
@@ -168,7 +170,8 @@ final class GroupHosting implements Hosting {
                 declared.entries(),
                 () -> parts().replicas().own(),
                 files,
-                world.threads());
+                heap,
+                root.context().storage()::awaitsVote);
         Map<String, Integer> replicaCounts = new TreeMap<>(declared.replicas());
         replicaCounts.values().removeIf(count -> count == 0);
         GroupReports reports = new GroupReports(resources.timer, world.clock());
@@ -185,10 +188,11 @@ final class GroupHosting implements Hosting {
                 (GroupEngine<CatalogueCommand, String, ?>) root,
                 resources,
                 replicaCounts,
+                !(settings.zone + settings.leaderZone).isEmpty(),
                 profile::get,
                 survey);
         ReplicaFactory factory = new ReplicaFactory(
-                settings, root, resources, network, placement, files, pools, budgets, onReplicaStarted);
+                settings, root, resources, network, placement, files, heap, pools, budgets, onReplicaStarted);
         ReplicaSet replicas =
                 new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
         MissingCopies copies = new MissingCopies(
@@ -219,7 +223,6 @@ final class GroupHosting implements Hosting {
                 replicas,
                 reports,
                 health,
-                profile,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new CutSender(replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
                 GroupAdmin.of(
@@ -251,7 +254,11 @@ final class GroupHosting implements Hosting {
                         world.clock())
                 .addTo(table);
         new AdminCalls(node.id(), host.admin(), world.clock()).addTo(table);
-        new PlacementCalls(host.placement().mover(), host.profile()).addTo(table);
+        new PlacementCalls(
+                        host.placement().mover(),
+                        host.placement().requests(),
+                        host.placement().survey())
+                .addTo(table);
         new GroupBackups(node, catalogue, host.replicas(), host.backups(), host.cuts(), world.clock()).addTo(table);
         return table;
     }

@@ -1,25 +1,29 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.hosts.replicas.OwnProfile;
+import dev.coracle.internal.hosts.root.HostSurvey;
+import dev.coracle.internal.hosts.root.MoveRequests;
 import dev.coracle.internal.hosts.root.Mover;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.status.PlacementCall;
 
 /** Answers the calls about the places of replicas. */
-record PlacementCalls(Mover mover, OwnProfile profile) {
+record PlacementCalls(Mover mover, MoveRequests requests, HostSurvey survey) {
     void addTo(CallTable table) {
         table.on(
                 CallKind.HOST_PROFILE,
-                (in, responder) -> responder.answer(profile.get().encode()));
+                (in, responder) -> responder.answer(survey.answer(in).encode()));
         table.on(
                 CallKind.PLACEMENT,
                 (in, responder) -> mover.status(CallTable.answering(responder, PlacementCall::encode)));
         table.on(
                 CallKind.MOVE_REPLICA,
-                (in, responder) -> mover.move(
+                (in, responder) -> requests.move(
                         in.text("group"), in.int64("from"), in.int64("to"), CallTable.confirming(responder)));
         table.on(
+                CallKind.CANCEL_MOVE,
+                (in, responder) -> requests.cancel(in.text("group"), CallTable.confirming(responder)));
+        table.on(
                 CallKind.PAUSE_MOVES,
-                (in, responder) -> mover.setPaused(in.bool("paused"), CallTable.confirming(responder)));
+                (in, responder) -> requests.setPaused(in.bool("paused"), CallTable.confirming(responder)));
     }
 }

@@ -175,7 +175,12 @@ public final class Reconfiguration {
     }
 
     private void check(VoterChange change, long checkDeadlineNanos, Reply<List<Long>> proven) {
-        new MajorityCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin();
+        Reply<Done> next = Replies.onDone(
+                proven,
+                possible -> new MajorityCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin());
+        local.rules()
+                .checkRelease(
+                        VoterChange.without(change.losing(), goal.unawaited()), change.voters(), deadlineNanos, next);
     }
 
     private void addAsLearners(VoterChange change) {

@@ -53,6 +53,11 @@ public interface LeaderRules {
         return null;
     }
 
+    /** Like {@link #releaseRefusal}, for the reasons that only other members know. Does not block. */
+    default void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<Done> reply) {
+        reply.done(Done.DONE);
+    }
+
     /** Replies once nothing depends on these members, which do not vote, so that they may stop. Does not block. */
     default void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
         reply.done(Done.DONE);

@@ -141,6 +141,9 @@ public enum CallKind {
     /** Begins to move a replica from one host to another. The reply is empty. */
     MOVE_REPLICA(92, Role.ADMINISTRATOR, Purpose.OPERATION),
 
+    /** Undoes a group's move. The reply is empty. */
+    CANCEL_MOVE(112, Role.ADMINISTRATOR, Purpose.OPERATION),
+
     /** Pauses or resumes the planning of moves. The reply is empty. */
     PAUSE_MOVES(93, Role.ADMINISTRATOR, Purpose.OPERATION),
 

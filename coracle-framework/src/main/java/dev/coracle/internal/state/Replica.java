@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,13 +40,22 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     /** Lets the application close its stream, as a wrapping stream would, without ending the snapshot. */
     private static final class NonClosingStream extends FilterOutputStream {
+        private long writtenBytes;
+
         NonClosingStream(OutputStream out) {
             super(out);
         }
 
         @Override
+        public void write(int value) throws IOException {
+            out.write(value);
+            writtenBytes++;
+        }
+
+        @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             out.write(bytes, offset, length);
+            writtenBytes += length;
         }
 
         @Override
@@ -91,6 +101,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
+    private final Footprint footprint;
     private final boolean olderMembers;
     private final EffectHandler<C, R> effects;
     private final EffectHandler.Commands<R> forEffects = new GuardedCommands();
@@ -121,6 +132,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         skips = new SkippedEntries(effects.log());
         this.machine = machine;
         this.snapshots = snapshots;
+        this.footprint = new Footprint(snapshots::fileBytes);
         this.commands = format.commandCodec(commands);
         this.encodeResult = results::encode;
         this.formatter = formatter;
@@ -137,6 +149,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     /** What the client sessions count against their limit. Other threads than the applier's may see an earlier value. */
     public long sessionBytes() {
         return sessions.bytes();
+    }
+
+    public Footprint footprint() {
+        return footprint;
     }
 
     public SkippedEntries skips() {
@@ -220,6 +236,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
+        footprint.beforeEntry(data.length);
         boolean uncertain = sessions.isExpiryUncertain();
         long sessionBytes = sessions.bytes();
         EntryInfo entry = format.entryInfo(index, context);
@@ -418,6 +435,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     }
 
     private void changed(long index, MemberTable table, ConfState configuration) {
+        footprint.beforeConfiguration(configuration);
         Membership updated = new Membership(index, table, configuration);
         membership = updated;
         onMembership.accept(updated);
@@ -453,14 +471,17 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("a snapshot is taken: {}", ApplicationCode.format(stateText));
         }
+        LongConsumer onWritten = footprint.onPin();
         return new PinnedSnapshot() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 format.writeHead(head, out);
+                NonClosingStream body = new NonClosingStream(out);
                 if (pending != null) {
-                    pending.writeTo(out);
+                    pending.writeTo(body);
                 }
-                guard.write(state, new NonClosingStream(out));
+                guard.write(state, body);
+                onWritten.accept(body.writtenBytes);
             }
 
             @Override
@@ -504,11 +525,12 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                 head.table().matches(metadata.confState()),
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
-        effects.restore(head.effects() ? restoreProgress.watch(data) : null);
+        InputStream body = footprint.onRestore(data);
+        effects.restore(head.effects() ? restoreProgress.watch(body) : null);
         snapshots.restore(
                 metadata.index(),
                 head.checkpoint(),
-                replayedKind.onSnapshot(metadata.index(), restoreProgress.watch(data)));
+                replayedKind.onSnapshot(metadata.index(), restoreProgress.watch(body)));
         skips.restoredTo(metadata.index());
         sessions.restore(head.sessions());
         onSessions.accept(sessions);

@@ -14,10 +14,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** A member's snapshots as its transport sees them. Counts how much the transport has read for each receiver. */
 public final class TransferTracker implements SnapshotStore {
     private final SnapshotStore store;
+    private final Reception reception = new Reception();
     private final List<Sending> sending = new CopyOnWriteArrayList<>();
 
     public TransferTracker(SnapshotStore store) {
         this.store = store;
+    }
+
+    public Reception reception() {
+        return reception;
     }
 
     /** The transfers under way, oldest first. */
@@ -36,7 +41,7 @@ public final class TransferTracker implements SnapshotStore {
 
     @Override
     public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
-        return store.create(group, metadata);
+        return reception.create(store, group, metadata);
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
+import org.jspecify.annotations.Nullable;
 
 /** Asks the virtual machine about its heap. */
 final class RealHeap {
@@ -38,7 +39,7 @@ final class RealHeap {
         try {
             long bytes = 0;
             for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-                MemoryUsage collected = pool.getType() == MemoryType.HEAP ? pool.getCollectionUsage() : null;
+                MemoryUsage collected = pool.getType() == MemoryType.HEAP ? afterLastCollection(pool) : null;
                 bytes += collected == null
                         ? 0
                         : Math.min(collected.getUsed(), pool.getUsage().getUsed());
@@ -48,6 +49,11 @@ final class RealHeap {
             // The module java.management is missing.
             return 0;
         }
+    }
+
+    /** On Java 17, G1's young collections fill the old generation without updating its use after collections. */
+    private static @Nullable MemoryUsage afterLastCollection(MemoryPoolMXBean pool) {
+        return pool.getName().equals("G1 Old Gen") ? pool.getUsage() : pool.getCollectionUsage();
     }
 
     private static boolean isOn(HotSpotDiagnosticMXBean vm, String option) {

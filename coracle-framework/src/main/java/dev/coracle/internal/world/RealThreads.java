@@ -80,6 +80,16 @@ public final class RealThreads implements World.Threads {
     }
 
     @Override
+    public long usedHeapBytes() {
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    }
+
+    @Override
+    public void collectGarbage() {
+        System.gc();
+    }
+
+    @Override
     public World.Worker worker(String name) {
         return worker(name, RealWorker.logging(name));
     }

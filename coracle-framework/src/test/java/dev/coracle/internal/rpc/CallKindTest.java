@@ -65,6 +65,7 @@ class CallKindTest {
             100 AWAIT_LEADER member essential
             110 INQUIRE_EFFECTS administrator essential
             111 GAPS administrator essential
+            112 CANCEL_MOVE administrator essential
             120 KNOWN_CATALOGUE administrator essential
             """;
 

@@ -40,7 +40,8 @@ final class CatalogueCost {
                             id -> id,
                             id -> new HostProfile(
                                     id, "", "", Map.of(TRAITS.type(), 3), "", Set.of(), Set.of(), List.of()))),
-            Map.of());
+            Map.of(),
+            Set.of());
 
     private CatalogueCost(int groups) {
         catalogues.forEach(catalogue -> catalogue.follow(new ConfState(HOSTS, List.of(), List.of(), List.of(), false)));
@@ -78,7 +79,7 @@ final class CatalogueCost {
         String name = "tenant-" + state.nextGroup();
         apply(new CatalogueCommand.Create(
                 new CatalogueCommand.Declare(List.of(new Declaration(name, 0, TRAITS, 0)), 1),
-                Map.of(name, new Planner(state, survey, Set.of()).placeNow(name, TRAITS.type(), 3)),
+                Map.of(name, new Planner(state, survey).placeNow(name, TRAITS.type(), 3)),
                 state.nextKey()));
         return catalogues.get(0).state().require(name);
     }

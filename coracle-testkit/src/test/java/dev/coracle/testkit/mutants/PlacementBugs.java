@@ -31,6 +31,24 @@ final class PlacementBugs {
                     "movable.forEach(this::evenOut);",
                     ""),
             new Mutant(
+                    "a move ignores the heap of its target",
+                    "MOVES_FIT",
+                    "internal/hosts/planner/Rooms.java",
+                    "return fitsHeap(row, host) &&",
+                    "return"),
+            new Mutant(
+                    "a move ignores the disk of its target",
+                    "MOVES_FIT",
+                    "internal/hosts/planner/Rooms.java",
+                    " && fitsDisk(row, host);",
+                    ";"),
+            new Mutant(
+                    "a target loads whatever arrives",
+                    "HEAPS_KEEP_ROOM",
+                    "internal/hosts/replicas/ArrivalGuard.java",
+                    "if (heap.isFull()) {",
+                    "if (heap.isFull() && ended) {"),
+            new Mutant(
                     "zones do not count",
                     "ZONES_ARE_DISPENSABLE",
                     "internal/hosts/planner/Loads.java",

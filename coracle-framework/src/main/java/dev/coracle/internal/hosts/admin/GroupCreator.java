@@ -22,7 +22,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -194,7 +193,7 @@ public final class GroupCreator {
 
         @Nullable
         CatalogueCommand decide(CatalogueState state, Survey answers) {
-            Planner planner = new Planner(state, answers, Set.of());
+            Planner planner = new Planner(state, answers);
             Map<String, Declaration> added = new LinkedHashMap<>();
             Map<String, GroupLayout> layouts = new TreeMap<>();
             int groups = 0;

@@ -3,7 +3,6 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
@@ -45,7 +44,7 @@ public final class ReplicaRepair {
                 reply.failed(Replies.refused(Ids.nameOf(host) + " has no replica of that group"));
                 return;
             }
-            String refusal = refusal(slot, row, state);
+            String refusal = refusal(slot, row);
             if (refusal != null) {
                 reply.failed(
                         Replies.refused("the replica of \"" + group + "\" on " + Ids.nameOf(host) + " " + refusal));
@@ -63,7 +62,7 @@ public final class ReplicaRepair {
         }));
     }
 
-    private static @Nullable String refusal(ReplicaSlot slot, GroupRow row, CatalogueState state) {
+    private static @Nullable String refusal(ReplicaSlot slot, GroupRow row) {
         if (slot.status().whyStopped() == null) {
             return "has not stopped. To replace one that runs, move it, or close it first";
         } else if (slot.lacksType()) {
@@ -71,9 +70,7 @@ public final class ReplicaRepair {
         } else if (row.replicas().size() == 1) {
             return "is the only one. Restart it, or restore the group from a backup";
         }
-        return row.assignment() != null && state.paused()
-                ? "would get no successor while moves are paused; resume them first"
-                : null;
+        return null;
     }
 
     private void awaitForgotten(String group, ReplicaRow replica, long deadlineNanos, Reply<Done> reply) {

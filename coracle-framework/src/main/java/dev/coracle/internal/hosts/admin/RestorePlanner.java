@@ -70,7 +70,7 @@ public final class RestorePlanner {
                     + "\" exists. Restore it under another name, or replace it, which loses its present state");
         }
         NewGroups.requireRoom(state, groups.size() - replaced.size());
-        Planner planner = new Planner(state.without(replaced), answers, Set.of());
+        Planner planner = new Planner(state.without(replaced), answers);
         Map<String, Founding> foundings = new HashMap<>();
         for (Declaration declared : declarations) {
             requirePossible(declared, groups, state, answers);

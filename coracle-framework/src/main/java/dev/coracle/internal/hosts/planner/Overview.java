@@ -1,47 +1,102 @@
 package dev.coracle.internal.hosts.planner;
 
+import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.status.PlacementFigures;
 import dev.coracle.node.text.Phrase;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Describes the catalogue, the hosts' answers and the plan for operators.
- *
- * @param avoided the hosts that get no replica, because a move to them has failed
- */
-public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, Plan plan) {
+/** Describes the catalogue, the hosts' answers and the plan for operators. */
+public record Overview(CatalogueState state, Survey survey, Plan plan) {
     /** The status, whose obstacles begin with {@code doubts}. */
-    public PlacementStatus status(List<String> doubts) {
+    public PlacementStatus status(List<String> doubts, Function<GroupRow, Duration> ageOfMove) {
+        FailedMoves failures = new FailedMoves(survey);
         return new PlacementStatus(
                 state.paused(),
-                survey.members().stream().map(this::host).toList(),
+                survey.members().stream().map(id -> host(id, failures)).toList(),
                 state.groups().values().stream().map(this::group).toList(),
                 state.groups().values().stream()
                         .filter(row -> row.target() != 0 || !row.hosts(true).isEmpty())
                         .map(row -> new PlacementStatus.Move(row.name(), row.hosts(true), row.target()))
                         .toList(),
                 planned(),
-                Stream.concat(doubts.stream(), obstacles().stream()).toList());
+                Stream.concat(doubts.stream(), obstacles().stream()).toList(),
+                details(ageOfMove, failures));
+    }
+
+    private PlacementDetails details(Function<GroupRow, Duration> ageOfMove, FailedMoves failures) {
+        Map<Long, PlacementDetails.Room> rooms = new HashMap<>();
+        survey.profiles()
+                .forEach((id, profile) -> rooms.put(id, profile.figures().room()));
+        rooms.values().removeIf(HostFigures.UNKNOWN.room()::equals);
+        Map<String, PlacementDetails.Size> sizes = new HashMap<>();
+        Map<String, PlacementDetails.Progress> progress = new HashMap<>();
+        for (GroupRow row : state.groups().values()) {
+            survey.reportedSize(row).ifPresent(size -> sizes.put(row.name(), size));
+            if (row.target() != 0) {
+                progress.put(
+                        row.name(),
+                        new PlacementFigures.MoveProgress(
+                                receivedBytes(row), ageOfMove.apply(row), lastFailure(row, failures.of(row))));
+            }
+        }
+        return new PlacementFigures(rooms, sizes, progress, new ZoneRisks(state, survey).atRisk(), zoneWarnings());
+    }
+
+    private long receivedBytes(GroupRow row) {
+        HostFigures.Arrival arrival = survey.arrivalOf(row);
+        if (arrival == null) {
+            return survey.figuresOf(row.target()).sizes().containsKey(row.id())
+                    ? survey.sizeOf(row).bytes()
+                    : 0;
+        }
+        return arrival.bytes();
+    }
+
+    private String lastFailure(GroupRow row, List<FailedMove> earlier) {
+        String trouble = survey.troubleOfMove(row);
+        HostFigures.Arrival arrival = survey.arrivalOf(row);
+        if (trouble != null) {
+            return trouble;
+        } else if (arrival != null && !arrival.failure().isEmpty()) {
+            return arrival.failure();
+        }
+        return earlier.stream()
+                .reduce((first, second) -> second)
+                .map(last -> "an earlier move to " + Ids.nameOf(last.host()) + " was undone: " + last.reason())
+                .orElse("");
+    }
+
+    public List<String> zoneWarnings() {
+        return new ZoneRisks(state, survey).warnings();
+    }
+
+    private boolean waitsForPause(GroupRow row) {
+        return state.paused() && !survey.missesCopy(row, state.hosts());
     }
 
     /** Why groups are not where they should be, a sentence each. */
     public List<String> obstacles() {
         List<String> obstacles = new ArrayList<>();
-        int waiting = state.paused() ? planned().size() : 0;
+        long waiting = planned().stream()
+                .filter(move -> waitsForPause(state.require(move.group())))
+                .count();
         if (waiting > 0) {
             obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
         }
         for (GroupRow row : state.groups().values()) {
-            String trouble = troubleOfMove(row, survey);
+            String trouble = survey.troubleOfMove(row);
             if (row.assignment() != null && row.hosts().stream().noneMatch(survey::answers)) {
                 obstacles.add("no host of \"" + row.name() + "\" answers; they are " + row.hosts()
                         + (row.hosts().stream().anyMatch(survey.members()::contains)
@@ -49,15 +104,21 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
                                 : ", and were removed. Only a backup has its state"));
             } else if (trouble != null) {
                 obstacles.add("the move of \"" + row.name() + "\" is undone "
-                        + (state.paused() ? "after the pause unless this ends: " : "unless this ends soon: ")
+                        + (waitsForPause(row) ? "after the pause unless this ends: " : "unless this ends soon: ")
                         + trouble);
             }
         }
-        avoided.stream()
-                .sorted()
-                .filter(state.hosts()::contains)
-                .forEach(host -> obstacles.add("a move to " + Ids.nameOf(host)
-                        + " has failed, and is tried again later; see that host's log"));
+        List<Long> silent = state.hosts().stream()
+                .filter(host -> !survey.answers(host) && !survey.older().contains(host))
+                .toList();
+        for (long host : survey.members()) {
+            if (!silent.isEmpty()
+                    && !state.hosts().contains(host)
+                    && survey.figuresOf(host).awaitsVote()) {
+                obstacles.add(Ids.nameOf(host) + " gets no vote, and so no replicas, while the hosts " + silent
+                        + " do not answer. Start them, or remove them as lost");
+            }
+        }
         state.deletions().pending().forEach((name, deletion) -> {
             if (deletion.awaited().stream().noneMatch(survey::answers)) {
                 obstacles.add(deletion.describe());
@@ -67,23 +128,15 @@ public record Overview(CatalogueState state, Survey survey, Set<Long> avoided, P
         return obstacles;
     }
 
-    /** Why a group's move cannot go on at its target; null if it can, or there is none. */
-    public static @Nullable String troubleOfMove(GroupRow row, Survey survey) {
-        if (row.target() == 0) {
-            return null;
-        }
-        String refusal = survey.refusal(row.target(), row.traits().type());
-        return refusal != null || survey.runs(row.target(), row) ? refusal : "its new replica has stopped";
-    }
-
-    private PlacementStatus.Host host(long id) {
+    private PlacementStatus.Host host(long id, FailedMoves failures) {
+        String silence = survey.older().contains(id) ? "it " + Phrase.OLDER_HOST.words() : Phrase.HOST_SILENT.words();
         HostProfile profile = survey.profiles().get(id);
-        String problem = profile == null ? Phrase.HOST_SILENT.words() : profile.shortage();
+        String problem = profile == null ? silence : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
         } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= CatalogueState.MAX_REPLICAS) {
             problem = "it runs " + CatalogueState.MAX_REPLICAS + " replicas";
-        } else if (problem.isEmpty() && avoided.contains(id)) {
+        } else if (problem.isEmpty() && failures.barsAll(id)) {
             problem = "a recent move to it has failed";
         }
         return new PlacementStatus.Host(

@@ -10,6 +10,7 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -20,6 +21,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Leaders are even.
  * </ol>
  *
- * <p>The catalogue checks each step, so these rules are no part of any format. An instance answers one question.
+ * <p>A move begins only if it fits into its target. The catalogue checks each step, so these rules are no part of any format. An instance answers one question.
  */
 public final class Planner {
     /** How many replicas a host receives at once. */
@@ -42,19 +46,23 @@ public final class Planner {
 
     private final CatalogueState state;
     private final Survey survey;
-    private final Set<Long> avoided;
+    private final FailedMoves failures;
     private final Loads loads;
     private final List<Rearrange.Step> steps = new ArrayList<>();
     private final List<String> obstacles = new ArrayList<>();
+    private final Map<String, String> reasons = new HashMap<>();
+    private final Set<Long> crowded = new TreeSet<>();
+
+    /** Created at its first use, since it visits all rows, which a creation must not. */
+    private @Nullable Rooms rooms;
 
     /** The groups that are whole and at rest, and have no step yet, by type. Those that were moved last come last. */
     private final Map<String, List<GroupRow>> movable = new TreeMap<>();
 
-    /** @param avoided the hosts that get no replica, because a move to them has failed */
-    public Planner(CatalogueState state, Survey survey, Set<Long> avoided) {
+    public Planner(CatalogueState state, Survey survey) {
         this.state = state;
         this.survey = survey;
-        this.avoided = avoided;
+        failures = new FailedMoves(survey);
         loads = new Loads(state, survey);
     }
 
@@ -73,19 +81,48 @@ public final class Planner {
         if (refusal == null && loads.isFull(host)) {
             return Ids.nameOf(host) + " has no room: it runs " + CatalogueState.MAX_REPLICAS + " replicas";
         }
-        return refusal == null && avoided.contains(host)
-                ? "a recent move to " + Ids.nameOf(host) + " has failed"
-                : refusal;
+        return refusal;
+    }
+
+    private Rooms rooms() {
+        if (rooms == null) {
+            rooms = new Rooms(state, survey);
+        }
+        return rooms;
+    }
+
+    /** Like {@link #refusal}, and also by the size of a group. */
+    private @Nullable String refusalOf(GroupRow row, long host) {
+        String refusal = refusal(host, row.traits().type());
+        if (!rooms().fitsHeap(row, host)) {
+            crowded.add(host);
+        }
+        return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
+    }
+
+    /** Like {@link #refusalOf}, and also by failed moves, which do not hold an operator back. */
+    private @Nullable String hindrance(GroupRow row, long host) {
+        FailedMove failure = failures.barring(row, host);
+        return failure == null ? refusalOf(row, host) : failure.describe();
+    }
+
+    /** The hosts whose heaps were too full for a replica that needs a place. Their figures may include garbage. */
+    public Set<Long> crowded() {
+        return crowded;
     }
 
     /** Why the voters apart from some cannot take a replica of a type. */
     public String refusals(String type, List<Long> except) {
-        String reasons = state.hosts().stream()
+        return refusals(except, host -> refusal(host, type));
+    }
+
+    private String refusals(List<Long> except, Function<Long, @Nullable String> refusal) {
+        String all = state.hosts().stream()
                 .filter(host -> !except.contains(host))
-                .map(host -> refusal(host, type))
+                .map(refusal)
                 .filter(Objects::nonNull)
                 .collect(Collectors.joining("; "));
-        return reasons.isEmpty() ? "there is no further host that votes; add one" : reasons;
+        return all.isEmpty() ? "there is no further host that votes; add one" : all;
     }
 
     /**
@@ -164,8 +201,7 @@ public final class Planner {
         if (assignment == null) {
             refusal = "it runs on every host; give its type a number of replicas";
         } else if (row.target() != 0 || !row.hosts(true).isEmpty()) {
-            refusal =
-                    "it is being moved already; wait until that has ended. A pause keeps a failed move from being undone";
+            refusal = "it is being moved already; wait until that has ended, or cancel it";
         } else if (!hosts.contains(from) || hosts.contains(to)) {
             refusal = "its replicas are on the hosts " + hosts
                     + "; name one of those as the source, and another as the target";
@@ -174,46 +210,132 @@ public final class Planner {
         } else if (movesTo().getOrDefault(to, 0) >= MOVES_PER_HOST) {
             refusal = Ids.nameOf(to) + " is receiving " + MOVES_PER_HOST + " replicas already; wait for them";
         } else {
-            refusal = refusal(to, row.traits().type());
+            refusal = refusalOf(row, to);
         }
         if (refusal != null) {
             throw new IllegalArgumentException("\"" + row.name() + "\" cannot be moved: " + refusal);
         }
-        addMove(row, from, to);
+        addMove(row, from, to, "");
         return steps.get(0);
     }
 
-    /** Plans for all groups, and undoes the moves of those whose ids are in {@code failed}. */
-    public Plan plan(Set<Long> failed) {
-        Map<String, Optional<Integer>> agreed = new HashMap<>();
-        List<GroupRow> rows = state.groups().values().stream()
+    /**
+     * The step that undoes a group's move.
+     *
+     * @throws IllegalArgumentException if there is none to undo
+     */
+    public Rearrange.Step cancel(GroupRow row) {
+        if (row.target() != 0) {
+            undo(row);
+        }
+        if (steps.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "\"" + row.name() + "\" has no move to cancel; its replicas are on the hosts " + row.hosts(false));
+        }
+        return steps.get(0);
+    }
+
+    /**
+     * Checks that the voters have room for the replicas of some hosts, which do not vote in this planner's catalogue. A silent voter may have room.
+     *
+     * @throws IllegalArgumentException if they have not, with the figures
+     */
+    public void requireRoomFor(List<Long> drained) {
+        for (GroupRow row : byUrgency()) {
+            List<Long> hosts = new ArrayList<>(keepers(row));
+            while (row.assignment() != null && hosts.size() < replicasOf(row)) {
+                Optional<Long> target = bestTarget(row, hosts, replicasOf(row), host -> refusalOf(row, host) == null);
+                if (target.isEmpty()) {
+                    List<Long> others = state.hosts().stream()
+                            .filter(host -> !hosts.contains(host) && mayKeep(host, row))
+                            .toList();
+                    if (!Collections.disjoint(row.hosts(false), drained)
+                            && !others.isEmpty()
+                            && others.stream().allMatch(survey::answers)) {
+                        throw new IllegalArgumentException("\"" + row.name() + "\" fits on no other host: "
+                                + refusals(hosts, host -> refusalOf(row, host))
+                                + ". Add a host or make room first. If the host's files are gone, remove it as lost");
+                    }
+                    break;
+                }
+                hosts.add(target.get());
+                rooms().reserve(row, target.get());
+                loads.add(row.traits().type(), List.of(target.get()), 0, 1);
+            }
+        }
+    }
+
+    /** The groups that need a host come first: those with the fewest copies, then those that have failed least, then the largest. */
+    private List<GroupRow> byUrgency() {
+        Map<Boolean, List<GroupRow>> needy = state.groups().values().stream()
                 .sorted(Comparator.comparingInt(GroupRow::additions).thenComparingLong(GroupRow::id))
+                .collect(Collectors.partitioningBy(
+                        row -> row.assignment() != null && keepers(row).size() < replicasOf(row)));
+        Comparator<GroupRow> order = Comparator.<GroupRow, Boolean>comparing(row -> !missesCopy(row))
+                .thenComparingInt(row -> survey.copies(row, state.hosts()))
+                .thenComparingInt(row -> failures.of(row).size())
+                .thenComparingLong(row -> -survey.sizeOf(row).bytes());
+        return Stream.concat(
+                        needy.getOrDefault(true, List.of()).stream().sorted(order),
+                        needy.getOrDefault(false, List.of()).stream())
                 .toList();
+    }
+
+    private boolean missesCopy(GroupRow row) {
+        return survey.missesCopy(row, state.hosts());
+    }
+
+    /** Plans for all groups, and undoes the moves of those that have a reason in {@code failed}, by their ids. */
+    public Plan plan(Map<Long, String> failed) {
+        Map<String, Optional<Integer>> agreed = new HashMap<>();
+        List<GroupRow> rows = byUrgency();
         for (GroupRow row : rows) {
             Assignment assignment = row.assignment();
             int replicas = agreed.computeIfAbsent(
                             row.traits().type(), type -> survey.agreedReplicas(state.hosts(), type))
                     .orElse(assignment == null ? 0 : assignment.replicas());
+            if (isMovedWithoutLeader(row, replicas)) {
+                obstacles.add("\"" + row.name() + "\" has a move that cannot end: " + whyNoLeader(row));
+            }
             if (row.target() == 0) {
                 if (replicas > 0) {
                     mend(row, replicas);
                 }
-            } else if (failed.contains(row.id()) || !mayKeep(row.target(), row)) {
+            } else if (failed.containsKey(row.id()) || !mayKeep(row.target(), row)) {
+                reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
                 undo(row);
             } else {
                 // A move waits for all replicas that stay, so it must not count on a host that has gone meanwhile.
                 add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
             }
         }
+        int needed = steps.size();
         movable.forEach(this::spreadOverZones);
         movable.forEach(this::evenOut);
+        movable.forEach(this::noteBarredMoves);
         if (steps.isEmpty() && rows.stream().allMatch(row -> row.target() == 0 || survey.leaderOf(row) == 0)) {
             spreadLeaders();
         }
-        return schedule();
+        return schedule(needed, failed.keySet());
     }
 
     // ---- the number of replicas
+
+    /** While all its replicas run, a group is merely electing. {@link #mend} reports one that has too few. */
+    private boolean isMovedWithoutLeader(GroupRow row, int replicas) {
+        return row.assignment() != null
+                && (row.target() != 0
+                        || (!row.hosts(true).isEmpty() && keepers(row).size() >= replicas))
+                && survey.leaderOf(row) == 0
+                && !allRun(row.hosts(), row);
+    }
+
+    private String whyGone(long host) {
+        return Ids.nameOf(host)
+                + (state.hosts().contains(host)
+                        ? " lacks its type"
+                        : survey.members().contains(host) ? " no longer votes" : " was removed");
+    }
 
     private boolean mayKeep(long host, GroupRow row) {
         return state.hosts().contains(host) && !survey.lacks(host, row.traits().type());
@@ -227,7 +349,8 @@ public final class Planner {
     private List<Long> filledUp(List<Long> hosts, GroupRow row, int replicas) {
         Stream<Long> running = row.replicas().stream()
                 .map(ReplicaRow::host)
-                .filter(host -> !state.hosts().contains(host) && survey.runs(host, row));
+                .filter(host -> !state.hosts().contains(host) && survey.runs(host, row))
+                .sorted(Comparator.comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas)));
         return Stream.concat(hosts.stream(), running.limit(Math.max(0, replicas - hosts.size())))
                 .toList();
     }
@@ -236,7 +359,11 @@ public final class Planner {
         int replicas = replicasOf(row);
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
-                        row.hosts(true).stream().filter(host -> mayKeep(host, row)))
+
+                        // The target of an earlier move may still be leaving too.
+                        row.hosts(true).stream()
+                                .filter(host -> mayKeep(host, row))
+                                .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
                 .limit(replicas)
                 .toList();
         // The only replica stays on its host, even if that is being drained, until there is another target.
@@ -247,12 +374,23 @@ public final class Planner {
         String type = row.traits().type();
         List<Long> hosts = keepers(row);
         boolean hasLeader = survey.leaderOf(row) != 0;
+        if (hosts.size() != replicas) {
+            reasons.put(
+                    row.name(),
+                    row.hosts().stream()
+                            .filter(host -> !mayKeep(host, row))
+                            .findFirst()
+                            .map(this::whyGone)
+                            .orElse("it has " + hosts.size() + " replicas, and should have " + replicas));
+        }
         if (hosts.size() < replicas) {
-            Optional<Long> target = hasLeader ? bestAddition(hosts, type, replicas) : Optional.empty();
+            Optional<Long> target = hasLeader
+                    ? bestTarget(row, hosts, replicas, host -> hindrance(row, host) == null)
+                    : Optional.empty();
             if (target.isEmpty()) {
                 obstacles.add("\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
                         + " replicas on hosts that can keep them: "
-                        + (hasLeader ? refusals(type, hosts) : whyNoLeader(row)));
+                        + (hasLeader ? refusals(hosts, host -> hindrance(row, host)) : whyNoLeader(row)));
             }
             // A voter that lacks the type keeps its place while nothing else changes, as it does during an upgrade.
             List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
@@ -298,10 +436,21 @@ public final class Planner {
     }
 
     private Optional<Long> bestAddition(List<Long> hosts, String type, int replicas) {
-        return takers(type).stream()
+        return takers(type).stream().filter(host -> !hosts.contains(host)).min(bestFirst(hosts, type, replicas));
+    }
+
+    private Optional<Long> bestTarget(GroupRow row, List<Long> hosts, int replicas, Predicate<Long> takes) {
+        return state.hosts().stream()
                 .filter(host -> !hosts.contains(host))
-                .min(Comparator.<Long>comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas))
-                        .thenComparing(loads.emptiestFirst(type)));
+                .sorted(Comparator.<Long>comparingInt(host -> failures.rank(row, host))
+                        .thenComparing(bestFirst(hosts, row.traits().type(), replicas)))
+                .filter(takes)
+                .findFirst();
+    }
+
+    private Comparator<Long> bestFirst(List<Long> hosts, String type, int replicas) {
+        return Comparator.<Long>comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas))
+                .thenComparing(loads.emptiestFirst(type));
     }
 
     // ---- zones and evenness
@@ -326,8 +475,8 @@ public final class Planner {
             Optional<Long> from = row.hosts(false).stream()
                     .filter(host -> row.replicaOn(to) == null && zoneCost(row, host, to) < 0)
                     .max(loads.emptiestFirst(type));
-            if (from.isPresent()) {
-                addMove(row, from.get(), to);
+            if (from.isPresent() && mayMove(row, to)) {
+                addMove(row, from.get(), to, "too many of its replicas are in zone " + survey.zoneOf(from.get()));
                 return true;
             }
         }
@@ -350,17 +499,38 @@ public final class Planner {
                         ? rows.stream()
                                 .filter(row -> row.replicaOn(from) != null
                                         && row.replicaOn(to) == null
+                                        && mayMove(row, to)
                                         && zoneCost(row, from, to) <= 0)
                                 .findFirst()
                         : Optional.empty();
                 if (chosen.isPresent()) {
                     rows.remove(chosen.get());
-                    addMove(chosen.get(), from, to);
+                    addMove(chosen.get(), from, to, "the hosts' shares are uneven");
                     return true;
                 }
             }
         }
         return false;
+    }
+
+    private boolean mayMove(GroupRow row, long to) {
+        return failures.barring(row, to) == null && rooms().fits(row, to);
+    }
+
+    /** A failed move is an obstacle while the group should still go to that host. */
+    private void noteBarredMoves(String type, List<GroupRow> rows) {
+        for (long to : takers(type)) {
+            for (GroupRow row : rows) {
+                FailedMove failure = failures.barring(row, to);
+                if (failure != null
+                        && row.replicaOn(to) == null
+                        && row.hosts().stream()
+                                .anyMatch(from -> zoneCost(row, from, to) < (loads.evensOut(type, from, to) ? 1 : 0))) {
+                    obstacles.add("\"" + row.name() + "\" waits, since " + failure.describe());
+                    break;
+                }
+            }
+        }
     }
 
     private void spreadLeaders() {
@@ -410,7 +580,8 @@ public final class Planner {
 
     // ---- steps
 
-    private void addMove(GroupRow row, long from, long to) {
+    private void addMove(GroupRow row, long from, long to, String reason) {
+        reasons.put(row.name(), reason);
         add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
     }
 
@@ -436,6 +607,9 @@ public final class Planner {
         }
         loads.add(row.traits().type(), row.hosts(false), row.leaderHost(), -1);
         loads.add(row.traits().type(), hosts, leader, 1);
+        if (target != 0 && target != row.target()) {
+            rooms().reserve(row, target);
+        }
         return steps.add(new Rearrange.Step(row, next));
     }
 
@@ -444,23 +618,42 @@ public final class Planner {
         Map<Long, Integer> counts = new HashMap<>();
         state.groups().values().stream()
                 .filter(row -> row.target() != 0 && survey.leaderOf(row) != 0)
-                .forEach(row -> counts.merge(row.target(), 1, Integer::sum));
+                .forEach(row -> counts.merge(row.target(), share(row, row.target()), Integer::sum));
         return counts;
     }
 
-    /** A move waits for the best target rather than take another, from which the replica would have to move again. */
-    private Plan schedule() {
+    /** A move that is repeated has its target to itself, since it may have failed for another's size. */
+    private int share(GroupRow row, long target) {
+        return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
+    }
+
+    /**
+     * A move waits for the best target rather than take another, from which the replica would have to move again.
+     *
+     * @param needed the steps after so many only improve zones, evenness or leaders
+     */
+    private Plan schedule(int needed, Set<Long> failed) {
+        boolean copying = steps.stream()
+                        .anyMatch(step -> step.layout().assignment().target()
+                                        != step.expected().target()
+                                && missesCopy(step.expected()))
+                || state.groups().values().stream()
+                        .anyMatch(row -> row.target() != 0 && survey.leaderOf(row) != 0 && missesCopy(row));
         Map<Long, Integer> moves = movesTo();
         List<Rearrange.Step> due = new ArrayList<>();
         List<Rearrange.Step> later = new ArrayList<>();
-        for (Rearrange.Step step : steps) {
+        for (int i = 0; i < steps.size(); i++) {
+            Rearrange.Step step = steps.get(i);
+            GroupRow row = step.expected();
             long target = step.layout().assignment().target();
-            (target == 0 || target == step.expected().target() || moves.merge(target, 1, Integer::sum) <= MOVES_PER_HOST
-                            ? due
-                            : later)
-                    .add(step);
+            boolean waits = (copying && i >= needed)
+                    || (state.paused() && !missesCopy(row) && !failed.contains(row.id()))
+                    || (target != 0
+                            && target != row.target()
+                            && moves.merge(target, share(row, target), Integer::sum) > MOVES_PER_HOST);
+            (waits ? later : due).add(step);
         }
-        return new Plan(due, later, obstacles);
+        return new Plan(due, later, obstacles, reasons, crowded);
     }
 
     private static List<Long> with(List<Long> hosts, long added) {

@@ -143,6 +143,10 @@ public final class HostFiles {
         }
     }
 
+    LoadingMark loadingMark(long key) {
+        return new LoadingMark(disk, storage.directoryOf(key));
+    }
+
     SkipFiles skipFiles(long key) {
         return new SkipFiles(disk, storage.directoryOf(key));
     }

@@ -1,16 +1,26 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.Heap;
-import dev.coracle.World;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.planner.HostFigures;
 import dev.coracle.internal.hosts.planner.HostProfile;
-import dev.coracle.wal.WalOptions;
+import dev.coracle.internal.hosts.planner.Rooms;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.state.Footprint;
+import dev.coracle.internal.status.PlacementFigures.GroupSize;
+import dev.coracle.internal.status.PlacementFigures.HostRoom;
+import dev.coracle.internal.status.Reception;
+import dev.coracle.node.NodeView;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Describes this host to the planner. Thread-safe.
@@ -25,34 +35,112 @@ public record OwnProfile(
         List<Declaration> declarations,
         Supplier<List<ReplicaSlot>> slots,
         HostFiles files,
-        World.Threads threads) {
-    /** Half as much again as the free space below which the log takes no more commands. */
-    private static final long MIN_DISK_BYTES = WalOptions.DEFAULTS.lowSpaceBytes() * 3 / 2;
-
-    private static final int MAX_HEAP_PERCENT = 80;
-
-    public HostProfile get() {
+        HeapGauge heap,
+        BooleanSupplier awaitsVote) {
+    /** The profile; if {@code exact}, with the heap's use after a collection. */
+    public HostProfile get(boolean exact) {
+        if (exact) {
+            heap.refresh();
+        }
+        List<ReplicaSlot> own = slots.get();
+        Map<Long, HostFigures.Arrival> arrivals = new HashMap<>();
+        Set<Long> restoring = new HashSet<>();
         Set<Long> leading = new HashSet<>();
         Set<Long> stopped = new HashSet<>();
-        for (ReplicaSlot slot : slots.get()) {
+        for (ReplicaSlot slot : own) {
             GroupRow row = slot.row();
             if (row != null && slot.leads()) {
                 leading.add(row.id());
             } else if (row != null && slot.status().whyStopped() != null) {
                 stopped.add(row.id());
             }
+            if (row != null && row.target() == id && !votes(slot)) {
+                arrivals.put(row.id(), arrival(slot));
+            } else if (row != null && slot.status().isRestoring()) {
+                restoring.add(row.id());
+            }
         }
-        return new HostProfile(id, zone, leaderZone, types, shortage(), leading, stopped, declarations);
+        Map<Long, GroupSize> sizes = sizes(own);
+        // The last collection may be older than the states.
+        long usedBytes = Math.max(
+                heap.liveBytes(),
+                sizes.values().stream().mapToLong(GroupSize::heapBytes).sum());
+        HostRoom room = new HostRoom(heap.maxBytes(), usedBytes, files.usableBytes());
+        return new HostProfile(
+                id,
+                zone,
+                leaderZone,
+                types,
+                shortage(room.freeDiskBytes()),
+                leading,
+                stopped,
+                declarations,
+                new HostFigures(room, sizes, arrivals, restoring, awaitsVote.getAsBoolean()),
+                Map.of(),
+                List.of());
     }
 
-    private String shortage() {
-        long usableBytes = files.usableBytes();
-        if (usableBytes >= 0 && usableBytes < MIN_DISK_BYTES) {
-            return "less than " + (MIN_DISK_BYTES >> 20) + " MiB of its disk are free";
+    private static boolean votes(ReplicaSlot slot) {
+        GroupEngine<?, ?, ?> engine = slot.running();
+        return engine != null && slot.lastVoters().contains(engine.node().id());
+    }
+
+    private static HostFigures.Arrival arrival(ReplicaSlot slot) {
+        GroupEngine<?, ?, ?> engine = slot.running();
+        NodeView view = slot.lastView();
+        if (engine == null || view == null) {
+            SlotStatus status = slot.status();
+            return new HostFigures.Arrival(
+                    0, 0, Objects.requireNonNullElse(status.whyStopped(), ""), status.isGivenUp());
         }
-        Heap heap = threads.heap();
-        return heap.isKnown() && threads.liveHeapBytes() > heap.maxBytes() / 100 * MAX_HEAP_PERCENT
-                ? "more than " + MAX_HEAP_PERCENT + " % of its heap are in use"
-                : "";
+        Reception reception = engine.transfers().reception();
+        Footprint loaded = engine.replica().footprint();
+        return new HostFigures.Arrival(
+                Math.max(reception.bytes(), loaded.snapshotBytes()) + loaded.logBytes(),
+                reception.progress() + engine.replica().restoredBytes() + view.applied(),
+                reception.lastFailure(),
+                false);
+    }
+
+    /** A state is taken to be as large as its snapshot and its log, as far as the heap holds that much. Many entries only overwrite others. */
+    private Map<Long, GroupSize> sizes(List<ReplicaSlot> own) {
+        record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
+        List<Stored> all = new ArrayList<>();
+        for (ReplicaSlot slot : own) {
+            GroupRow row = slot.row();
+            GroupEngine<?, ?, ?> engine = slot.running();
+            if (row != null && engine != null) {
+                Footprint footprint = engine.replica().footprint();
+                all.add(new Stored(
+                        row.id(), !engine.settings().isOnDisk(), footprint.snapshotBytes(), footprint.logBytes()));
+            }
+        }
+        long snapshotBytes = all.stream()
+                .filter(Stored::onHeap)
+                .mapToLong(Stored::snapshotBytes)
+                .sum();
+        long logBytes =
+                all.stream().filter(Stored::onHeap).mapToLong(Stored::logBytes).sum();
+        double ofSnapshots = fraction(heap.usedBytes(), snapshotBytes);
+        double ofLogs = fraction(heap.liveBytes() - snapshotBytes, logBytes);
+        return all.stream()
+                .collect(Collectors.toMap(
+                        Stored::group,
+                        each -> new GroupSize(
+                                each.snapshotBytes() + each.logBytes(),
+                                each.onHeap()
+                                        ? (long) (ofSnapshots * each.snapshotBytes() + ofLogs * each.logBytes())
+                                        : 0)));
+    }
+
+    private static double fraction(long part, long whole) {
+        return part <= 0 ? 0 : Math.min(1, (double) part / whole);
+    }
+
+    private String shortage(long freeDiskBytes) {
+        if (freeDiskBytes >= 0 && freeDiskBytes < Rooms.MIN_DISK_BYTES) {
+            return "less than " + Rooms.text(Rooms.MIN_DISK_BYTES) + " of its disk are free";
+        }
+        return heap.seemsFull() ? "more than " + Rooms.MAX_HEAP_PERCENT + " % of its heap are in use" : "";
     }
 }

@@ -70,6 +70,7 @@ public final class ReplicaFactory {
     private final Endpoint network;
     private final Placement placement;
     private final HostFiles files;
+    private final HeapGauge heap;
     private final World.Pools pools;
     private final HostBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
@@ -93,6 +94,7 @@ public final class ReplicaFactory {
             Endpoint network,
             Placement placement,
             HostFiles files,
+            HeapGauge heap,
             World.Pools pools,
             HostBudgets budgets,
             Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
@@ -100,6 +102,7 @@ public final class ReplicaFactory {
         this.network = network;
         this.placement = placement;
         this.files = files;
+        this.heap = heap;
         this.pools = pools;
         this.budgets = budgets;
         this.onReplicaStarted = onReplicaStarted;
@@ -184,6 +187,11 @@ public final class ReplicaFactory {
             HostedMembership protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
+            if (ArrivalGuard.isNeeded(row, placed, files)) {
+                ArrivalGuard arrival = new ArrivalGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
+                engine.replica().footprint().setListener(arrival);
+                engine.transfers().reception().onStep(arrival::checkDisk);
+            }
             // A service, such as the store, must not lose its sessions to those of the application's groups.
             if (settings.service == null) {
                 ByteBudget.Share share = budgets.openSessions();
@@ -276,6 +284,10 @@ public final class ReplicaFactory {
                         new RequestTraces(type.requestObserverOr(host.requestObserver), slot.name())),
                 VersionGate.ofClient(route, () -> 0),
                 newRandom().nextLong());
+    }
+
+    HeapGauge heap() {
+        return heap;
     }
 
     /** The id of the hosts' cluster. */

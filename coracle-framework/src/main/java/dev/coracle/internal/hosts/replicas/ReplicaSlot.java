@@ -127,11 +127,21 @@ public final class ReplicaSlot {
 
         if (state.placed() == null) {
             // This also ends a refusal to create the group.
-            state = wanted == null ? new SlotState.Vacant() : new SlotState.Starting(wanted);
+            state = wanted == null ? new SlotState.Vacant() : firstState(current, wanted);
+        } else if (state instanceof SlotState.GivenUp && !current.isMoving(host)) {
+            state = state.withoutProblem();
         }
         if (wanted != null && state instanceof SlotState.Starting) {
             start(current, wanted);
         }
+    }
+
+    private SlotState firstState(GroupRow current, ReplicaRow wanted) {
+        return current.isMoving(host) && files.loadingMark(wanted.key()).exists()
+                ? new SlotState.GivenUp(
+                        wanted,
+                        "the new replica was given up, since its host has ended before it was loaded, possibly for lack of heap")
+                : new SlotState.Starting(wanted);
     }
 
     /**
@@ -162,6 +172,7 @@ public final class ReplicaSlot {
             drop(old);
         }
         state = new SlotState.Vacant();
+        factory.heap().onRelease();
         return true;
     }
 
@@ -202,15 +213,25 @@ public final class ReplicaSlot {
                         factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
                 state = new SlotState.Started(wanted, replica, null);
                 announceStart();
-                var unused = replica.lifecycle().stopped().thenAccept(reason -> restartIfTemporary(replica, reason));
+                var unused = replica.lifecycle().stopped().thenAccept(reason -> onStopped(replica, reason));
             }
         }
     }
 
-    /** A supervisor would restart a single member that has failed in this way. Nobody does that for a replica. */
-    private void restartIfTemporary(StartedReplica replica, StopReason reason) {
-        if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
+    private void onStopped(StartedReplica replica, StopReason reason) {
+        if (reason.cause() instanceof ArrivalGuard.NoRoomException) {
+            var unused =
+                    replica.storage().released().thenRun(() -> worker.execute(() -> release(replica, reason.text())));
+        } else if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
+            // A supervisor would restart a single member that has failed in this way. Nobody does that for a replica.
             worker.schedule(() -> restart(new CompletableFuture<>()), RESTART_PAUSE_NANOS);
+        }
+    }
+
+    /** Frees the heap of a replica that was given up. Undoing its move needs a majority of the hosts, and may take long. */
+    private void release(StartedReplica replica, String reason) {
+        if (state instanceof SlotState.Started last && last.started().equals(replica)) {
+            state = new SlotState.GivenUp(last.placed(), reason);
         }
     }
 

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Vacant           -> Refused    the group cannot be created
  * Starting         -> Started    the replica is assembled
  * Starting         -> Refused    its type, its state machine or its restored log is missing or wrong
+ * Started          -> GivenUp    an arriving replica does not fit
+ * Vacant           -> GivenUp    the same in the host's last run
+ * GivenUp          -> Starting   a restart, or the replica is to stay after all
  * Started, Refused -> Starting   a restart
  * any              -> Vacant     the catalogue no longer has the replica
  * }</pre>
@@ -26,6 +29,9 @@ sealed interface SlotState {
 
     /** There is no start until a restart, or until the catalogue places another replica here. */
     record Refused(@Nullable ReplicaRow placed, String problem) implements SlotState {}
+
+    /** An arriving replica is not loaded, and waits for its move to be undone; see {@link ArrivalGuard}. */
+    record GivenUp(ReplicaRow placed, String problem) implements SlotState {}
 
     /**
      * The replica runs, or has stopped since.

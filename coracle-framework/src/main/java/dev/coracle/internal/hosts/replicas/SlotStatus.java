@@ -35,6 +35,16 @@ public final class SlotStatus {
         return reason == null ? state.problem() != null : reason.kind() != StopReason.Kind.REMOVED;
     }
 
+    /** Whether the replica is still to start, or to read its snapshot. */
+    boolean isRestoring() {
+        StartedReplica last = state.started();
+        return last == null ? state.problem() == null : !last.restored().isDone();
+    }
+
+    boolean isGivenUp() {
+        return state instanceof SlotState.GivenUp;
+    }
+
     boolean contradictsLog() {
         StartedReplica last = state.started();
         return last != null && last.lifecycle().contradictsLog();

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -36,7 +35,7 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
                             + silent,
                     false);
         }
-        Planner planner = new Planner(state, answers, Set.of());
+        Planner planner = new Planner(state, answers);
         List<Declaration> possible = new ArrayList<>();
         Map<String, GroupLayout> layouts = new TreeMap<>();
         Map<String, List<Long>> lacking = new TreeMap<>();

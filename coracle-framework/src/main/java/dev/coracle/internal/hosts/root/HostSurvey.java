@@ -3,6 +3,9 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.hosts.planner.HostProfile;
 import dev.coracle.internal.hosts.planner.Survey;
 import dev.coracle.internal.local.GroupContacts;
@@ -20,13 +23,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Asks all hosts for their profiles. A round does not wait for a host that has just been silent. Confined to the root group's worker. */
-final class HostSurvey {
+/** Asks all hosts for their profiles. A round does not wait for a host that has just been silent. Confined to the root group's worker, except for {@link #answer}. */
+public final class HostSurvey {
     private final long ownId;
-    private final Supplier<HostProfile> own;
+    private final Function<Boolean, HostProfile> own;
+    private final MoveWatch watch;
     private final Supplier<Membership> membership;
     private final GroupContacts contacts;
     private final Caller caller;
@@ -40,11 +46,15 @@ final class HostSurvey {
     /** The hosts with a call for which no round waits. */
     private final Set<Long> probed = new HashSet<>();
 
-    private final Map<Long, String> zones = new HashMap<>();
+    private final Set<Long> older = new HashSet<>();
+
+    /** Requests and replies pass them on, so that each host knows the zone of one that has fallen silent. */
+    private final Map<Long, String> zones = new ConcurrentHashMap<>();
 
     HostSurvey(
             long ownId,
-            Supplier<HostProfile> own,
+            Function<Boolean, HostProfile> own,
+            MoveWatch watch,
             Supplier<Membership> membership,
             GroupContacts contacts,
             Caller caller,
@@ -52,6 +62,7 @@ final class HostSurvey {
             Timing timing) {
         this.ownId = ownId;
         this.own = own;
+        this.watch = watch;
         this.membership = membership;
         this.contacts = contacts;
         this.caller = caller;
@@ -60,38 +71,67 @@ final class HostSurvey {
         timeout = Duration.ofNanos(Math.min(2 * timing.electionNanos(), timing.requestNanos() / 2));
     }
 
+    /** Answers another host's survey. The request of release 4d560711 is empty. */
+    public HostProfile answer(ByteReader request) throws MalformedException {
+        boolean exact = request.hasMore() && request.bool("exact");
+        zones.putAll(HostProfile.readZones(request));
+        zones.keySet().retainAll(membership.get().table().members().keySet());
+        return ownProfile(exact);
+    }
+
+    private HostProfile ownProfile(boolean exact) {
+        return own.apply(exact).with(Map.copyOf(zones), watch.failures());
+    }
+
     /** Calls {@code next} on the worker. */
     void ask(Consumer<Survey> next) {
+        ask(Set.of(), next);
+    }
+
+    /** @param exact the hosts that should collect their garbage first */
+    void ask(Set<Long> exact, Consumer<Survey> next) {
         List<Long> members = List.copyOf(membership.get().table().members().keySet());
         silentNanos.keySet().retainAll(members);
-        zones.keySet().retainAll(members);
+        older.retainAll(members);
         Map<Long, HostProfile> profiles = new TreeMap<>();
         List<CompletableFuture<?>> awaited = new ArrayList<>();
         for (long id : members) {
             Long failedNanos = silentNanos.get(id);
             if (failedNanos == null || timing.nanoTime() - failedNanos > 2 * timeout.toNanos()) {
-                awaited.add(ask(id, profiles));
+                awaited.add(ask(id, exact.contains(id), profiles));
             } else if (probed.add(id)) {
-                var unused = ask(id, profiles).thenRun(() -> probed.remove(id));
+                var unused = ask(id, false, profiles).thenRun(() -> probed.remove(id));
             }
         }
         var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> worker.execute(() -> {
-                    profiles.put(ownId, own.get());
-                    profiles.forEach((id, profile) -> zones.put(id, profile.zone()));
-                    next.accept(new Survey(members, Map.copyOf(profiles), Map.copyOf(zones)));
+                    profiles.put(ownId, ownProfile(exact.contains(ownId)));
+                    Map<Long, String> known = new HashMap<>(zones);
+                    profiles.values().forEach(profile -> profile.zones().forEach(known::putIfAbsent));
+                    profiles.forEach((id, profile) -> known.put(id, profile.zone()));
+                    known.keySet().retainAll(members);
+                    zones.putAll(known);
+                    zones.keySet().retainAll(members);
+                    next.accept(new Survey(members, Map.copyOf(profiles), known, Set.copyOf(older)));
                 }));
     }
 
-    private CompletableFuture<Done> ask(long id, Map<Long, HostProfile> profiles) {
+    private CompletableFuture<Done> ask(long id, boolean exact, Map<Long, HostProfile> profiles) {
         if (id == ownId) {
             return CompletableFuture.completedFuture(Done.DONE);
         }
         String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
-        return Calls.send(caller, 0, address, CallKind.HOST_PROFILE, new byte[0], timeout)
+        byte[] request =
+                HostProfile.writeZones(zones, new ByteWriter().bool(exact)).toByteArray();
+        return Calls.send(caller, 0, address, CallKind.HOST_PROFILE, request, timeout)
                 .thenApply(Calls.decoding(address, HostProfile::decode))
                 .handleAsync(
                         (profile, error) -> {
+                            if (error != null && Calls.isUnknownKind(CallKind.HOST_PROFILE, Calls.text(error))) {
+                                older.add(id);
+                            } else {
+                                older.remove(id);
+                            }
                             if (error == null && profile.id() == id) {
                                 silentNanos.remove(id);
                                 profiles.put(id, profile);

@@ -2,7 +2,6 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.PlacementStatus;
 import dev.coracle.World;
-import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Catalogue;
@@ -13,35 +12,36 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.hosts.planner.Overview;
-import dev.coracle.internal.hosts.planner.Plan;
 import dev.coracle.internal.hosts.planner.Planner;
 import dev.coracle.internal.hosts.planner.Survey;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the planner's steps while this host leads the root group, and serves operators' requests about moves. A new leader needs nothing
+ * Logs the planner's steps while this host leads the root group, and reports the placement. A new leader needs nothing
  * of its predecessor but the catalogue. Confined to the root group's worker, except for the public methods.
  */
 public final class Mover {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** A move is undone when its target has been in trouble for this many election timeouts, which is longer than a restart takes. */
-    private static final int PATIENCE_TIMEOUTS = 20;
+    /** A status must show an outage, so it waits no longer for a majority of the hosts. */
+    private static final long MAX_CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-    /** The target of an undone move gets no replica for this many election timeouts. Otherwise a state that does not fit there would be sent again and again. */
-    private static final int AVOIDED_TIMEOUTS = 120;
+    private static final long LONG_PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final int MAX_WARNINGS = 3;
 
@@ -54,14 +54,16 @@ public final class Mover {
     private final World.Worker worker;
     private final Timing timing;
 
-    /** Whether a type of this host has a number of replicas. */
-    private final boolean hasReplicaCounts;
+    private final MoveWatch watch;
 
-    /** Since when the target of a group's move has had trouble, by the id of the group. */
-    private final Map<Long, Long> troubleNanos = new HashMap<>();
+    /** Whether this host has a zone, or a type with a number of replicas. */
+    private final boolean isConfigured;
 
-    /** Until when a host gets no replica, by its id. */
-    private final Map<Long, Long> avoidedNanos = new HashMap<>();
+    /** The hosts that the next round asks for the exact use of their heaps. */
+    private Set<Long> crowded = Set.of();
+
+    /** When this host has learned of the pause, if there is one. */
+    private long pausedNanos;
 
     private boolean started;
 
@@ -80,7 +82,8 @@ public final class Mover {
             Supplier<Membership> hosts,
             World.Worker worker,
             Timing timing,
-            boolean hasReplicaCounts) {
+            MoveWatch watch,
+            boolean isConfigured) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
@@ -89,7 +92,8 @@ public final class Mover {
         this.hosts = hosts;
         this.worker = worker;
         this.timing = timing;
-        this.hasReplicaCounts = hasReplicaCounts;
+        this.watch = watch;
+        this.isConfigured = isConfigured;
     }
 
     List<String> warnings() {
@@ -97,12 +101,24 @@ public final class Mover {
     }
 
     /**
-     * Called with each state of the catalogue. A cluster without assignments, replica counts or deletions does nothing.
+     * Called with each state of the catalogue. A cluster without assignments, replica counts, zones or deletions plans nothing.
      *
+     * @param last null for the first state
      * @param isUrgent false if groups were merely created or deleted, which can wait for the next regular round
      */
-    void onState(CatalogueState state, boolean isUrgent) {
-        if (!started && (hasReplicaCounts || state.hasAssignments() || state.deleted() > 0)) {
+    void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
+        CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);
+        for (String name : state.groups().changedSince(before.groups())) {
+            GroupRow old = before.group(name);
+            if (last != null && root.leader() == root.id()) {
+                PlacementLog.onChange(old, state.group(name), old == null ? Duration.ZERO : watch.ageOf(old));
+            }
+            watch.onChange(old, state.group(name));
+        }
+        if (!before.paused()) {
+            pausedNanos = timing.nanoTime();
+        }
+        if (!started && (isConfigured || state.hasAssignments() || state.deleted() > 0)) {
             started = true;
             // Hosts come and go without a change of the catalogue.
             worker.repeat(this::check, timing.electionNanos());
@@ -118,18 +134,20 @@ public final class Mover {
         } else if (started && root.leader() == root.id()) {
             busy = true;
             outdated = false;
-            survey.ask(this::plan);
+            survey.ask(crowded, this::plan);
         } else {
-            troubleNanos.clear();
+            watch.renewPatience();
+            crowded = Set.of();
             warnings = List.of();
         }
     }
 
     private void plan(Survey answers) {
         try {
-            begin(overview(answers));
+            CatalogueState state = catalogue.get();
+            begin(overview(state, answers, watch.judge(state, answers)));
         } catch (RuntimeException e) {
-            // Uncaught, a bug of the planner would stop this host, and then each later leader of the root group.
+            // A bug of the planner must not stop this host, since each later leader of the root group would stop too.
             List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
             if (!failure.equals(warnings)) {
                 LOG.error("the planning of moves has failed", e);
@@ -140,23 +158,38 @@ public final class Mover {
     }
 
     private void begin(Overview overview) {
-        List<String> obstacles = overview.obstacles();
-        warnings = obstacles.size() <= MAX_WARNINGS
-                ? obstacles
-                : List.of(
-                        obstacles.get(0),
-                        obstacles.size() - 1
-                                + " more obstacles keep groups from their hosts; `cluster placement` lists them");
+        warnings = warningsOf(overview);
+        crowded = overview.plan().crowded();
         List<Rearrange.Step> steps = overview.plan().due();
         List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {
             commands.proposeOwn(new Dropped(orphans), Replies.of(result -> endRound(), failure -> endRound()));
-        } else if (steps.isEmpty() || overview.state().paused() || editor.hold().isHeld()) {
+        } else if (steps.isEmpty() || editor.hold().isHeld()) {
             endRound();
         } else {
             // The next round plans again whatever the outcome.
-            commands.proposeOwn(new Rearrange(steps), Replies.of(result -> endRound(), failure -> endRound()));
+            commands.proposeOwn(
+                    new Rearrange(steps),
+                    Replies.of(
+                            result -> endRound(overview, result.equals(Catalogue.ACCEPTED)),
+                            failure -> endRound(overview, false)));
         }
+    }
+
+    private List<String> warningsOf(Overview overview) {
+        List<String> obstacles = overview.obstacles();
+        List<String> all = new ArrayList<>(
+                obstacles.size() <= MAX_WARNINGS
+                        ? obstacles
+                        : List.of(
+                                obstacles.get(0),
+                                obstacles.size() - 1
+                                        + " more obstacles keep groups from their hosts; `cluster placement` lists them"));
+        all.addAll(overview.zoneWarnings());
+        if (overview.state().paused() && timing.nanoTime() - pausedNanos >= LONG_PAUSE_NANOS) {
+            all.add("moves have been paused for over an hour; `cluster resume-moves` ends that");
+        }
+        return all;
     }
 
     /** The replicas of deleted groups whose hosts were removed, and so will never report them. */
@@ -170,7 +203,25 @@ public final class Mover {
                 .toList();
     }
 
-    /** The pause lets the changes of several groups share a round. Thread-safe. */
+    /** The catalogue may have taken only some of the steps. Thread-safe. */
+    private void endRound(Overview overview, boolean tookAll) {
+        worker.execute(() -> {
+            for (Rearrange.Step step : overview.plan().due()) {
+                String name = step.expected().name();
+                GroupRow row = catalogue.get().group(name);
+                if (tookAll
+                        || (row != null && row.hosts(false).equals(step.layout().hosts()))) {
+                    PlacementLog.onStep(
+                            step,
+                            overview.survey(),
+                            overview.plan().reasons().getOrDefault(name, "the hosts that vote have changed"));
+                }
+            }
+        });
+        endRound();
+    }
+
+    /** The delay lets the changes of several groups share a round. Thread-safe. */
     private void endRound() {
         worker.schedule(
                 () -> {
@@ -182,40 +233,9 @@ public final class Mover {
                 timing.tickNanos() / 2);
     }
 
-    private Overview overview(Survey answers) {
-        CatalogueState state = catalogue.get();
-        Set<Long> failed = root.leader() == root.id() ? failedMoves(state, answers) : Set.of();
-        Plan plan = planner(state, answers).plan(failed);
-        return new Overview(state, answers, Set.copyOf(avoidedNanos.keySet()), plan);
+    private static Overview overview(CatalogueState state, Survey answers, Map<Long, String> failed) {
+        return new Overview(state, answers, new Planner(state, answers).plan(failed));
     }
-
-    private Planner planner(CatalogueState state, Survey answers) {
-        long nowNanos = timing.nanoTime();
-        avoidedNanos.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
-        return new Planner(state, answers, avoidedNanos.keySet());
-    }
-
-    private Set<Long> failedMoves(CatalogueState state, Survey answers) {
-        long nowNanos = timing.nanoTime();
-        Set<Long> troubled = new HashSet<>();
-        Set<Long> failed = new HashSet<>();
-        for (GroupRow row : state.groups().values()) {
-            if (Overview.troubleOfMove(row, answers) != null) {
-                troubled.add(row.id());
-                if (nowNanos - troubleNanos.computeIfAbsent(row.id(), id -> nowNanos)
-                        >= PATIENCE_TIMEOUTS * timing.electionNanos()) {
-                    failed.add(row.id());
-                    if (answers.answers(row.target())) {
-                        avoidedNanos.put(row.target(), nowNanos + AVOIDED_TIMEOUTS * timing.electionNanos());
-                    }
-                }
-            }
-        }
-        troubleNanos.keySet().retainAll(troubled);
-        return failed;
-    }
-
-    // ---- operators' requests
 
     /** Replies also without a majority of the hosts, and then says so. */
     public void status(Reply<PlacementStatus> reply) {
@@ -223,55 +243,15 @@ public final class Mover {
             reply.failed(root.notRunning());
             return;
         }
-        Consumer<List<String>> ask = doubts ->
-                editor.survey(reply, answers -> reply.done(overview(answers).status(doubts)));
+        Consumer<List<String>> ask = doubts -> editor.survey(
+                reply,
+                answers ->
+                        reply.done(overview(catalogue.get(), answers, Map.of()).status(doubts, watch::ageOf)));
         editor.catchUp(
-                timing.nanoTime() + timing.requestNanos() / 4,
+                timing.nanoTime() + Math.min(timing.requestNanos() / 4, MAX_CATCH_UP_NANOS),
                 Replies.of(
                         state -> ask.accept(List.of()),
                         failure -> worker.execute(() -> ask.accept(List.of(failure.text()
                                 + ", so its list of groups may be out of date, and nothing can move")))));
-    }
-
-    /** Replies once the move has begun. */
-    public void move(String group, long from, long to, Reply<Done> reply) {
-        if (editor.hold().isHeld()) {
-            editor.hold().delay(timing.requestDeadlineNanos(), () -> moveNow(group, from, to, reply));
-        } else {
-            moveNow(group, from, to, reply);
-        }
-    }
-
-    private void moveNow(String group, long from, long to, Reply<Done> reply) {
-        editor.catchUp(
-                timing.nanoTime() + timing.requestNanos() / 4,
-                Replies.onDone(
-                        reply,
-                        current -> editor.survey(reply, answers -> {
-                            CatalogueState state = catalogue.get();
-                            propose(
-                                    new Rearrange(
-                                            List.of(planner(state, answers).move(state.require(group), from, to))),
-                                    reply);
-                        })));
-    }
-
-    /** Stops or resumes the planning of moves. */
-    public void setPaused(boolean paused, Reply<Done> reply) {
-        propose(new CatalogueCommand.Pause(paused), reply);
-    }
-
-    private void propose(CatalogueCommand command, Reply<Done> reply) {
-        commands.proposeOwn(
-                command,
-                Replies.of(
-                        result -> {
-                            if (result.equals(Catalogue.ACCEPTED)) {
-                                reply.done(Done.DONE);
-                            } else {
-                                reply.failed(Replies.refused(result));
-                            }
-                        },
-                        reply::failed));
     }
 }

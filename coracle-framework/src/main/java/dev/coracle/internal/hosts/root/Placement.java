@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,8 @@ public final class Placement {
     private final MemberResources resources;
     private final ChangeReports reports;
     private final Mover mover;
+    private final MoveRequests requests;
+    private final HostSurvey survey;
     private final CatalogueEditor editor;
     private final Supplier<Membership> hosts;
     private final Succession succession;
@@ -54,14 +57,16 @@ public final class Placement {
     /**
      * @param resources those of the root group
      * @param replicas the number of replicas of each of this host's types that has one, by the name of the type
-     * @param profile describes this host
+     * @param usesZones whether this host has a zone, or one for leaders
+     * @param profile describes this host, with the exact use of its heap if its argument is true
      */
     public Placement(
             Catalogue catalogue,
             GroupEngine<CatalogueCommand, String, ?> root,
             MemberResources resources,
             Map<String, Integer> replicas,
-            Supplier<HostProfile> profile,
+            boolean usesZones,
+            Function<Boolean, HostProfile> profile,
             ReplicaSurvey replicaSurvey) {
         this.catalogue = catalogue;
         this.root = root.node();
@@ -74,8 +79,9 @@ public final class Placement {
         hosts = root.replica()::membership;
         GroupContext context = root.context();
         isRestored = ClusterIds.isRestored(context.identity().clusterId());
-        HostSurvey survey = new HostSurvey(
-                id, profile, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
+        MoveWatch watch = new MoveWatch(resources.timing::nanoTime, resources.timing.electionNanos());
+        survey = new HostSurvey(
+                id, profile, watch, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
         editor = new CatalogueEditor(
                 catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
         mover = new Mover(
@@ -87,7 +93,9 @@ public final class Placement {
                 hosts,
                 resources.worker,
                 resources.timing,
-                !replicas.isEmpty());
+                watch,
+                usesZones || !replicas.isEmpty());
+        requests = new MoveRequests(commands, editor, survey, watch);
         route = root.route();
         succession = succession(id, root.settings().replaces);
         joinGuard = new JoinGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
@@ -108,11 +116,12 @@ public final class Placement {
     public void start(Consumer<CatalogueState> host) {
         new CatalogueFeed(catalogue, resources.worker, current -> {
                     boolean isUrgent = state == null || concernsMoves(state, current);
+                    CatalogueState last = state;
                     state = current;
                     host.accept(current);
                     protocols.forEach(this::update);
                     declarers.onState(current);
-                    mover.onState(current, isUrgent);
+                    mover.onState(last, current, isUrgent);
                 })
                 .start(Objects.requireNonNull(root.get()), resources.timing.clock());
         resources.worker.execute(succession::watch);
@@ -144,6 +153,14 @@ public final class Placement {
 
     public LeaderBalancer balancer() {
         return balancer;
+    }
+
+    public MoveRequests requests() {
+        return requests;
+    }
+
+    public HostSurvey survey() {
+        return survey;
     }
 
     public Mover mover() {

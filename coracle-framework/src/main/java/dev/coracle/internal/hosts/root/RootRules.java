@@ -90,12 +90,22 @@ public final class RootRules extends NativeLeaderRules {
                     return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
                             + Ids.nameOf(id) + " there would be " + remainingVoters.size()
                             + ". Add a host first, or give its type fewer replicas. If the host's files are gone, remove it as lost";
-                } else if (assignment != null && state.paused()) {
-                    return "moves are paused, so " + Ids.nameOf(id) + " cannot give up its replicas; resume them first";
                 }
             }
         }
         return null;
+    }
+
+    @Override
+    public void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<Done> reply) {
+        List<Long> drained = ids.stream()
+                .filter(id -> catalogue.state().groupsOn(id).stream().anyMatch(row -> row.assignment() != null))
+                .toList();
+        if (drained.isEmpty()) {
+            reply.done(Done.DONE);
+        } else {
+            placement.get().requests().checkDrain(drained, remainingVoters, deadlineNanos, reply);
+        }
     }
 
     @Override

@@ -16,7 +16,11 @@ import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.status.PlacementCall;
+import dev.coracle.internal.status.PlacementFigures.GroupSize;
+import dev.coracle.internal.status.PlacementFigures.HostRoom;
 import dev.coracle.raft.ConfState;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -41,6 +45,12 @@ class PlannerTest {
     private final Set<Long> full = new HashSet<>();
     private final Set<Long> withoutTypes = new HashSet<>();
     private String leaderZone = "";
+    private final Set<Long> older = new HashSet<>();
+    private final Set<Long> leaderless = new HashSet<>();
+    private final List<FailedMove> failures = new ArrayList<>();
+
+    /** The heaps of the hosts that report figures, in MiB. Each replica takes 30. */
+    private final Map<Long, Long> heaps = new TreeMap<>();
 
     private void addHosts(String... hostZones) {
         for (String zone : hostZones) {
@@ -64,7 +74,10 @@ class PlannerTest {
 
     private Survey survey() {
         Map<Long, HostProfile> profiles = new TreeMap<>();
-        Set<Long> all = rows().stream().map(GroupRow::id).collect(Collectors.toSet());
+        Set<Long> all = rows().stream()
+                .map(GroupRow::id)
+                .filter(id -> !leaderless.contains(id))
+                .collect(Collectors.toSet());
         zones.forEach((id, zone) -> profiles.put(
                 id,
                 new HostProfile(
@@ -75,13 +88,35 @@ class PlannerTest {
                         full.contains(id) ? "it is full" : "",
                         all,
                         Set.of(),
-                        List.of())));
+                        List.of(),
+                        figures(id),
+                        zones,
+                        id == 1 ? failures : List.of())));
         profiles.keySet().removeAll(silent);
-        return new Survey(List.copyOf(zones.keySet()), profiles, zones);
+        return new Survey(List.copyOf(zones.keySet()), profiles, zones, older);
+    }
+
+    private HostFigures figures(long host) {
+        Map<Long, GroupSize> sizes = catalogue.state().groupsOn(host).stream()
+                .filter(row -> row.target() != host)
+                .collect(Collectors.toMap(GroupRow::id, row -> new GroupSize(30 << 20, 30 << 20)));
+        return heaps.containsKey(host)
+                ? new HostFigures(
+                        new HostRoom(heaps.get(host) << 20, sizes.size() * 30L << 20, -1),
+                        sizes,
+                        Map.of(),
+                        Set.of(),
+                        learners.contains(host))
+                : HostFigures.UNKNOWN;
+    }
+
+    private PlacementStatus status() {
+        return new Overview(catalogue.state(), survey(), planner().plan(Map.of()))
+                .status(List.of(), row -> Duration.ofSeconds(1));
     }
 
     private Planner planner() {
-        return new Planner(catalogue.state(), survey(), Set.of());
+        return new Planner(catalogue.state(), survey());
     }
 
     private void declare(String name, int shards, int replicas) {
@@ -104,7 +139,7 @@ class PlannerTest {
         for (int round = 0; ; round++) {
             assertThat(round).isLessThan(1_000);
             rows().forEach(this::complete);
-            List<Rearrange.Step> steps = planner().plan(Set.of()).due();
+            List<Rearrange.Step> steps = planner().plan(Map.of()).due();
             if (steps.isEmpty()) {
                 return catalogue.state().nextKey() - firstKey;
             }
@@ -207,7 +242,7 @@ class PlannerTest {
         follow();
         settle();
         assertThat(shares()).containsExactly(2, 2, 2);
-        assertThat(planner().plan(Set.of()).obstacles()).hasSize(2).allMatch(text -> text.contains("add one"));
+        assertThat(planner().plan(Map.of()).obstacles()).hasSize(2).allMatch(text -> text.contains("add one"));
 
         zones.remove(3L);
         settle();
@@ -239,9 +274,9 @@ class PlannerTest {
         addHosts("");
         apply(new Rearrange(List.of(planner().move(catalogue.state().group("orders"), 1, 4))));
         silent.add(4L);
-        assertThat(planner().plan(Set.of()).due()).isEmpty();
+        assertThat(planner().plan(Map.of()).due()).isEmpty();
 
-        apply(new Rearrange(planner().plan(Set.of(1L)).due()));
+        apply(new Rearrange(planner().plan(Map.of(1L, "silence")).due()));
         settle();
         assertThat(shares()).containsExactly(1, 1, 1, 0);
     }
@@ -307,9 +342,10 @@ class PlannerTest {
         addHosts("a", "b", "c");
         declare("carts", 4, 3);
         addHosts("a");
-        PlacementStatus status = new Overview(
-                        catalogue.state(), survey(), Set.of(), planner().plan(Set.of()))
-                .status(List.of("a doubt"));
+        heaps.put(1L, 1_000L);
+        failures.add(new FailedMove(1, 4, "a reason", true));
+        apply(new Rearrange(planner().plan(Map.of()).due()));
+        PlacementStatus status = status();
         fuzz(status, PlacementCall.encode(status), PlacementCall::decode);
         HostProfile profile = survey().profiles().get(1L);
         fuzz(profile, profile.encode(), HostProfile::decode);
@@ -349,12 +385,114 @@ class PlannerTest {
         assertThat(catalogue.state().require("a").firstMembers()).containsExactly(1L, 2L, 3L);
         assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 2L);
 
-        Plan plan = planner().plan(Set.of());
+        Plan plan = planner().plan(Map.of());
         assertThat(plan.due()).isEmpty();
         assertThat(plan.obstacles()).hasSize(2).allMatch(text -> text.contains("node 3 has no type"));
 
         addHosts("");
         settle();
         assertThat(shares()).containsExactly(2, 2, 0, 2);
+    }
+
+    @Test
+    void aMoveMustFitBesideThoseUnderWayAndAHostWithoutFiguresTakesAny() {
+        addHosts("", "", "");
+        declare("carts", 4, 3);
+        addHosts("");
+        heaps.putAll(Map.of(1L, 1_000L, 4L, 50L));
+        assertThatThrownBy(() -> new Planner(catalogue.state().withHosts(List.of(1L, 2L, 4L)), survey())
+                        .requireRoomFor(List.of(3L)))
+                .hasMessageContaining("\"carts/1\" fits on no other host");
+        apply(new Rearrange(planner().plan(Map.of()).due()));
+        assertThatThrownBy(() -> planner().move(catalogue.state().require("carts/3"), 1, 4))
+                .hasMessageContainingAll("no room for 30 MiB in its heap", "other replicas bring 30 MiB");
+        settle();
+        assertThat(shares()).endsWith(1);
+        assertThat(status().isSettled()).isTrue();
+        heaps.remove(4L);
+        settle();
+        assertThat(shares()).containsOnly(3);
+    }
+
+    @Test
+    void missingCopiesComeBeforeEvenness() {
+        addHosts("", "", "", "");
+        declare("carts", 8, 3);
+        addHosts("", "", "", "", "");
+        zones.remove(1L);
+        follow();
+        Plan plan = planner().plan(Map.of());
+        assertThat(plan.due()).hasSize(6).allMatch(step -> step.expected().replicaOn(1) != null);
+        assertThat(plan.reasons()).containsValues("node 1 was removed", "the hosts' shares are uneven");
+        apply(new Rearrange(plan.due()));
+        assertThat(planner().plan(Map.of()).due()).isEmpty();
+    }
+
+    @Test
+    void aFailedMoveKeepsOnlyItsGroupFromTheHost() {
+        addHosts("", "", "");
+        declare("carts", 4, 3);
+        addHosts("");
+        failures.add(new FailedMove(1, 4, "its new replica has stopped", true));
+        settle();
+        assertThat(catalogue.state().groupsOn(4)).extracting(GroupRow::id).containsOnly(2L, 3L, 4L);
+        assertThat(status().isSettled()).isTrue();
+    }
+
+    @Test
+    void aZoneAtRiskIsAWarningAndNoObstacle() {
+        addHosts("a", "b", "c");
+        declare("orders", 0, 3);
+        assertThat(status().details().warnings()).isEmpty();
+        addHosts("a");
+        assertThat(status().details().zonesAtRisk()).isEqualTo(Map.of("a", List.of()));
+        learners.add(3L);
+        follow();
+        settle();
+        assertThat(status().details().zonesAtRisk()).isEqualTo(Map.of("a", List.of("orders")));
+        assertThat(status().details().warnings())
+                .singleElement()
+                .asString()
+                .startsWith("the loss of zone a would stop \"orders\"");
+        assertThat(status().isSettled()).isTrue();
+    }
+
+    @Test
+    void mistakenZonesAreWarnings() {
+        addHosts("a", "A", "");
+        leaderZone = "b";
+        assertThat(status().details().warnings().toString())
+                .contains("[3] have no zone", "differ only in case", "leaderZone: \"b\" has no effect");
+    }
+
+    @Test
+    void aMoveWithoutALeaderAndAHostWithoutAVoteAreObstacles() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        learners.add(5L);
+        heaps.put(5L, 100L);
+        addHosts("", "");
+        apply(new Rearrange(List.of(planner().move(catalogue.state().require("orders"), 1, 4))));
+        silent.addAll(List.of(1L, 2L));
+        leaderless.add(1L);
+        assertThat(status().obstacles().toString())
+                .contains("\"orders\" has a move that cannot end: it has no leader", "node 5 gets no vote");
+    }
+
+    @Test
+    void anOlderHostIsCalledOlder() {
+        addHosts("", "");
+        silent.add(2L);
+        older.add(2L);
+        assertThat(status().hosts().get(1).problem()).isEqualTo("it runs an older Coracle");
+    }
+
+    @Test
+    void ofTwoDrainedHostsTheOneInTheTargetsZoneLeavesFirst() {
+        addHosts("a", "b", "c");
+        declare("orders", 0, 3);
+        learners.addAll(List.of(1L, 2L));
+        addHosts("a", "b");
+        assertThat(planner().plan(Map.of()).due().get(0).layout().hosts()).containsExactly(2L, 3L, 4L);
     }
 }

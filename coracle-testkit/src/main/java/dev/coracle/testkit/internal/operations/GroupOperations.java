@@ -67,11 +67,15 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
                 .map(PlacementStatus.Host::id)
                 .filter(id -> !group.hosts().contains(id))
                 .toList();
-        return !others.isEmpty()
+        boolean began = !others.isEmpty()
                 && waiting.attempt(
                         "move " + group,
                         () -> fleet.client()
                                 .move(group.name(), Groups.any(group.hosts(), random), Groups.any(others, random)));
+        if (began && random.nextInt(4) == 0) {
+            waiting.attempt("cancel-move " + group.name(), () -> fleet.client().cancelMove(group.name()));
+        }
+        return began;
     }
 
     boolean transfer(SplittableRandom random) {

@@ -6,7 +6,7 @@ import java.util.List;
 public enum Operation {
     CREATE("create"),
     DELETE("delete"),
-    MOVE("move"),
+    MOVE("move", "cancel-move"),
     PAUSE_MOVES("pause-moves", "resume-moves"),
     TRANSFER("transfer"),
     BALANCE("balance"),

@@ -237,6 +237,9 @@ final class PlacementTrial {
                     }
                 }
                 case 7 -> changeReplicaCount();
+                case 15 -> {
+                    var unused = call("cancelMove/1", client -> client.cancelMove(group.name()));
+                }
                 case 8 -> {
                     if (!isInTrial.getAsBoolean() && random.nextInt(3) == 0) {
                         cutPower(zoneOf(host));
@@ -359,7 +362,11 @@ final class PlacementTrial {
                 return "replicas still move";
             }
             PlacementStatus status = call.join();
-            if (status.hosts().stream().anyMatch(host -> host.problem().contains("has failed"))) {
+            if (status.paused()) {
+                // A pause whose outcome was unknown has taken effect after the last resumption.
+                var unused = call("resumeMoves/0", HostClient::resumeMoves);
+                return "moves are paused";
+            } else if (status.obstacles().stream().anyMatch(obstacle -> obstacle.contains("has failed"))) {
                 return AVOIDED;
             }
             boolean isShort = replicaCounts.values().stream()

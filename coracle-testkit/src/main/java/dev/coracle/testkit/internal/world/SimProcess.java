@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,7 @@ public final class SimProcess {
     private @Nullable RaftNode node;
     private HostObserver hostObserver = new HostObserver() {};
     private Heap heap = Heap.UNKNOWN;
+    private LongSupplier liveHeapBytes = () -> 0;
     private boolean ended;
     private long pausedUntilNanos;
 
@@ -142,6 +144,11 @@ public final class SimProcess {
      */
     public void setHeap(Heap stated) {
         heap = stated;
+    }
+
+    /** Sets what this process reports as the live objects in its heap. */
+    public void setLiveHeap(LongSupplier bytes) {
+        liveHeapBytes = bytes;
     }
 
     public Host host() {
@@ -494,6 +501,11 @@ public final class SimProcess {
         @Override
         public Heap heap() {
             return heap;
+        }
+
+        @Override
+        public long liveHeapBytes() {
+            return liveHeapBytes.getAsLong();
         }
 
         @Override

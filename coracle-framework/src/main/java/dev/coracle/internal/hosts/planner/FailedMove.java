@@ -1,0 +1,25 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * A move of a group to a host that was undone.
+ *
+ * @param recent whether it must not be repeated yet. Afterwards, other hosts are merely preferred
+ */
+public record FailedMove(long group, long host, String reason, boolean recent) {
+    String describe() {
+        return "a recent move to " + Ids.nameOf(host) + " has failed, and is tried again later: " + reason;
+    }
+
+    void write(ByteWriter out) {
+        out.int64(group).int64(host).text(reason).bool(recent);
+    }
+
+    static FailedMove read(ByteReader in) throws MalformedException {
+        return new FailedMove(in.int64("group"), in.int64("host"), in.text("reason"), in.bool("recent"));
+    }
+}

@@ -1,0 +1,133 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.planner.Planner;
+import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/** Serves operators' requests to move replicas, or not to. A request that changes nothing logs nothing, and so raises no level. Thread-safe. */
+public final class MoveRequests {
+    private static final String CANCELLED = "an operator has cancelled it";
+
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final CatalogueEditor editor;
+    private final HostSurvey survey;
+    private final MoveWatch watch;
+    private final Timing timing;
+
+    MoveRequests(
+            CommandSender<CatalogueCommand, String> commands,
+            CatalogueEditor editor,
+            HostSurvey survey,
+            MoveWatch watch) {
+        this.commands = commands;
+        this.editor = editor;
+        this.survey = survey;
+        this.watch = watch;
+        timing = editor.timing();
+    }
+
+    /** Replies once the move has begun. */
+    public void move(String group, long from, long to, Reply<Done> reply) {
+        rearrange(group, (planner, row) -> planner.move(row, from, to), "an operator has asked for it", reply);
+    }
+
+    /** Replies once the target is marked as leaving. */
+    public void cancel(String group, Reply<Done> reply) {
+        rearrange(
+                group,
+                (planner, row) -> {
+                    Rearrange.Step step = planner.cancel(row);
+                    watch.onCancel(row, CANCELLED);
+                    return step;
+                },
+                CANCELLED,
+                reply);
+    }
+
+    /** Stops or resumes the planning of moves. */
+    public void setPaused(boolean paused, Reply<Done> reply) {
+        editor.catchUp(timing.nanoTime() + timing.requestNanos() / 2, Replies.onDone(reply, state -> {
+            if (state.paused() == paused) {
+                reply.done(Done.DONE);
+            } else {
+                propose(new CatalogueCommand.Pause(paused), () -> {}, reply);
+            }
+        }));
+    }
+
+    /** Refuses to take the votes of hosts whose replicas could not move to the remaining voters. */
+    void checkDrain(List<Long> drained, List<Long> voters, long deadlineNanos, Reply<Done> caller) {
+        Reply<Done> reply = editor.bounded(deadlineNanos, caller);
+        editor.schedule(
+                () -> plan(() -> editor.state().withHosts(voters), Set.of(), reply, (planner, answers) -> {
+                    for (long id : drained) {
+                        if (editor.state().paused() && answers.answers(id)) {
+                            throw new IllegalArgumentException("moves are paused, so " + Ids.nameOf(id)
+                                    + " cannot give up its replicas; resume them first");
+                        }
+                    }
+                    planner.requireRoomFor(drained);
+                    reply.done(Done.DONE);
+                }),
+                0);
+    }
+
+    private void rearrange(
+            String group, BiFunction<Planner, GroupRow, Rearrange.Step> decision, String reason, Reply<Done> reply) {
+        BiConsumer<Planner, Survey> decide = (planner, answers) -> {
+            Rearrange.Step step = decision.apply(planner, editor.state().require(group));
+            propose(new Rearrange(List.of(step)), () -> PlacementLog.onStep(step, answers, reason), reply);
+        };
+        Runnable begin = () -> editor.catchUp(
+                timing.nanoTime() + timing.requestNanos() / 4,
+                Replies.onDone(reply, current -> plan(editor::state, Set.of(), reply, decide)));
+        if (editor.hold().isHeld()) {
+            editor.hold().delay(timing.requestDeadlineNanos(), begin);
+        } else {
+            begin.run();
+        }
+    }
+
+    /** An exception of {@code decide} refuses the request. If garbage in some heaps may be the reason, their hosts are asked once more. */
+    private void plan(
+            Supplier<CatalogueState> state, Set<Long> exact, Reply<?> reply, BiConsumer<Planner, Survey> decide) {
+        survey.ask(exact, answers -> {
+            Planner planner = new Planner(state.get(), answers);
+            try {
+                decide.accept(planner, answers);
+            } catch (RuntimeException impossible) {
+                if (exact.isEmpty() && !planner.crowded().isEmpty()) {
+                    plan(state, planner.crowded(), reply, decide);
+                } else {
+                    reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
+                }
+            }
+        });
+    }
+
+    private void propose(CatalogueCommand command, Runnable onAccepted, Reply<Done> reply) {
+        commands.proposeOwn(command, Replies.onDone(reply, result -> {
+            if (result.equals(Catalogue.ACCEPTED)) {
+                onAccepted.run();
+                reply.done(Done.DONE);
+            } else {
+                reply.failed(Replies.refused(result));
+            }
+        }));
+    }
+}

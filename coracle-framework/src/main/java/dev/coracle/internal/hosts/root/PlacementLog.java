@@ -1,0 +1,67 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.planner.Rooms;
+import dev.coracle.internal.hosts.planner.Survey;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes a line for each move, creation and deletion. */
+final class PlacementLog {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private PlacementLog() {}
+
+    /** Called on the host that has had a step logged, which alone knows the reason. */
+    static void onStep(Rearrange.Step step, Survey answers, String reason) {
+        GroupRow row = step.expected();
+        List<Long> hosts = step.layout().hosts();
+        long target = step.layout().assignment().target();
+        if (target == 0 && row.target() != 0) {
+            LOG.warn("group \"{}\": its move to {} is undone: {}", row.name(), Ids.nameOf(row.target()), reason);
+        } else if (target != row.target()) {
+            long bytes = answers.sizeOf(row).bytes();
+            LOG.info(
+                    "group \"{}\": a move{} to {} begins, from the hosts {} to {}: {}",
+                    row.name(),
+                    bytes == 0 ? "" : " of " + Rooms.text(bytes),
+                    Ids.nameOf(target),
+                    row.hosts(),
+                    hosts,
+                    reason);
+        } else if (!hosts.equals(row.hosts(false))) {
+            LOG.info("group \"{}\": its hosts change from {} to {}: {}", row.name(), row.hosts(false), hosts, reason);
+        }
+    }
+
+    /** Called on the leader of the hosts for each row that has changed. */
+    static void onChange(@Nullable GroupRow old, @Nullable GroupRow row, Duration ageOfMove) {
+        if (old != null && (row == null || row.id() != old.id())) {
+            LOG.info("group \"{}\": deleted from the hosts {} on request", old.name(), old.hosts());
+        }
+        if (row == null) {
+            return;
+        }
+        if (old == null || old.clusterId() != row.clusterId()) {
+            LOG.info(
+                    "group \"{}\": created with the type \"{}\" on the hosts {} {}",
+                    row.name(),
+                    row.traits().type(),
+                    row.hosts(),
+                    row.isRestored() ? "by a restore or a recovery" : row.created() ? "on request" : "as declared");
+        } else if (old.target() != row.target() && row.hosts(false).contains(old.target())) {
+            LOG.info(
+                    "group \"{}\": its move to {} has ended after {} ms; its hosts are {}",
+                    row.name(),
+                    Ids.nameOf(old.target()),
+                    ageOfMove.toMillis(),
+                    row.hosts(false));
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.Heap;
+import dev.coracle.HostClient;
+import dev.coracle.RaftClient;
+import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Three roomy hosts with groups of unequal sizes, and further hosts with little room. Checks what arrives on those. Sizes are in KiB. */
+final class TightHosts implements AutoCloseable {
+    static final long AMPLE = 16 << 10;
+
+    /**
+     * One group.
+     *
+     * @param size that of its snapshot
+     * @param factor how many times as much it takes of a heap, which no host can know
+     */
+    record Load(String name, int size, int factor) {}
+
+    /** What replicas may take of a host's heap together, and of its disk each. */
+    record Room(long heap, long disk) {}
+
+    private static final Heap HEAP = new Heap(100 << 20, true, 0);
+    private static final long HEAP_LIMIT_BYTES = 80 << 20;
+    private static final long DISK_RESERVE_BYTES = 192 << 20;
+
+    /** What replicas may load between two looks at the heap. */
+    private static final int HEAP_SLACK = 32;
+
+    /** What a disk may free before its capacity is adjusted. */
+    private static final int DISK_SLACK = 128;
+
+    private final Processes processes;
+    private final HostCluster cluster;
+    private final List<Load> loads;
+    private final Map<Integer, Room> rooms = new TreeMap<>();
+
+    /** The last machine of each group in the process on each host. */
+    private final Map<Integer, Map<Load, Ballast>> machines = new HashMap<>();
+
+    private final RunSteps steps;
+    private final RemoteClient<HostClient> remote;
+
+    TightHosts(Processes processes, List<Load> loads, SplittableRandom random) {
+        this.processes = processes;
+        this.loads = loads;
+        cluster = new HostCluster(processes, (machine, builder) -> {
+            int host = processes.numberOf(machine);
+            builder.segmentBytes(8 << 10).heartbeatTicks(3);
+            machines.put(host, new LinkedHashMap<>());
+            processes.process(host).setHeap(HEAP);
+            processes
+                    .process(host)
+                    .setLiveHeap(
+                            () -> HEAP_LIMIT_BYTES + ((used(host) - roomOf(host).heap()) << 10));
+        });
+        for (Load load : loads) {
+            cluster.newGroup(load.name(), Codec.int64(), Codec.int64()).setReplicaCounts(Set.of(3));
+            cluster.declare(
+                    load.name(), 0, host -> type(load.name(), () -> newMachine(processes.numberOf(host), load)));
+        }
+        steps = new RunSteps(cluster, 3, random);
+        remote = new HostGateways(cluster).remote();
+    }
+
+    private static GroupType<Long, Long, Ballast> type(String name, Supplier<Ballast> machines) {
+        return GroupType.of(name, group -> machines.get(), Codec.int64(), Codec.int64())
+                .catchUpEntries(0)
+                .replicas(3);
+    }
+
+    /** Waits for the first hosts, and gives the groups their sizes and their snapshots. */
+    void fill() {
+        recover();
+        for (Load load : loads) {
+            RaftClient<Long, Long> client =
+                    remote.get().client(load.name(), type(load.name(), () -> new Ballast(() -> {})));
+            await(await(client.openSession()).propose((long) load.size()));
+            recover();
+            for (int host = 0; host < 3; host++) {
+                await(remote.get().snapshot(load.name(), cluster.id(host)));
+            }
+        }
+        adjustDisks();
+    }
+
+    /** Starts a further host, and returns its number when it votes. */
+    int join(Room room) {
+        int host = processes.addHost();
+        rooms.put(host, room);
+        steps.operator().onHostAdded();
+        steps.operator().start(host);
+        until(
+                "host " + host + " does not join",
+                () -> cluster.host(host) != null && steps.operator().voters().contains(host));
+        return host;
+    }
+
+    private Room roomOf(int host) {
+        return rooms.getOrDefault(host, new Room(AMPLE, AMPLE));
+    }
+
+    private void adjustDisks() {
+        rooms.forEach((host, room) -> {
+            SimDisk disk = processes.host(host).disk();
+            disk.setCapacity(disk.usedBytes() + DISK_RESERVE_BYTES + (room.disk() << 10));
+        });
+        processes.after(Timing.TICK.dividedBy(2), this::adjustDisks);
+    }
+
+    /** What the replicas that run on a host take of its heap. */
+    long used(int host) {
+        return machines.getOrDefault(host, Map.of()).entrySet().stream()
+                .filter(entry -> cluster.host(host) == null
+                        || cluster.group(entry.getKey().name()).member(host) != null)
+                .mapToLong(
+                        entry -> entry.getValue().kibibytes() * entry.getKey().factor())
+                .sum();
+    }
+
+    private Ballast newMachine(int host, Load load) {
+        // The replicas of a host that starts were placed earlier.
+        boolean arrives = cluster.host(host) != null;
+        Room room = roomOf(host);
+        if (arrives && (load.size() > room.heap() + 1 || load.size() > room.disk() + DISK_SLACK)) {
+            processes.violated(Invariant.MOVES_FIT, load + " is moved to host " + host + " with " + room);
+        }
+        Ballast machine = new Ballast(() -> {
+            if (arrives && used(host) > room.heap() + HEAP_SLACK) {
+                processes.violated(
+                        Invariant.HEAPS_KEEP_ROOM,
+                        load + " takes host " + host + " with " + room + " to " + used(host));
+            }
+        });
+        Objects.requireNonNull(machines.get(host)).put(load, machine);
+        return machine;
+    }
+
+    <T extends @Nullable Object> CompletableFuture<T> call(
+            String name, Function<HostClient, CompletableFuture<T>> request) {
+        remote.discardIfUnanswered();
+        HostClient client = remote.get();
+        return cluster.calls()
+                .make(remote.process(), "HostClient." + name, Timing.RECOVERY_LIMIT, () -> request.apply(client));
+    }
+
+    <T extends @Nullable Object> T await(CompletableFuture<T> call) {
+        RunSteps.require(
+                Invariant.EVERY_REQUEST_ENDS,
+                processes.runUntilDone(call, Timing.RECOVERY_LIMIT),
+                "a call does not end");
+        return call.join();
+    }
+
+    /** Polls a condition, which may itself let time pass. */
+    void until(String otherwise, BooleanSupplier condition) {
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        while (!condition.getAsBoolean()) {
+            if (processes.time().compareTo(end) >= 0) {
+                throw new Violation(Invariant.PLACEMENT_SETTLES, otherwise + ": " + cluster, null);
+            }
+            processes.run(RunSteps.STEP);
+        }
+    }
+
+    /** Ends a host for good, and removes it. */
+    void lose(int host) {
+        long id = cluster.id(host);
+        processes.crash(host);
+        until(
+                "host " + host + " cannot be removed",
+                () -> await(call("removeLost/1", client -> client.removeLost(id))
+                        .handle((done, failure) -> failure == null)));
+    }
+
+    /** Waits until each group has three voters that have caught up. */
+    void recover() {
+        until("a group lacks a copy", () -> processes.runUntil(steps.operator()::isHealthy, RunSteps.STEP));
+    }
+
+    HostCluster cluster() {
+        return cluster;
+    }
+
+    RunSteps steps() {
+        return steps;
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+}
