@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,9 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
 
     private final Map<RaftHostProcess, String> problems = new HashMap<>();
     private long groupId;
+
+    /** Null if the machines are checked. */
+    private @Nullable ObjIntConsumer<StateMachine<C, R>> atUncheckedStart;
 
     /** The numbers of replicas that hosts may want; 0 for one on every host. */
     private Set<Integer> replicaCounts = Set.of(0);
@@ -104,7 +108,16 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
             raftChecker().onFirstVoters(new TreeSet<>(replica.firstMembers()));
         }
         processes.process(host).observe(replica.groupId(), traffic());
+        if (atUncheckedStart != null) {
+            atUncheckedStart.accept(machine, host);
+            return machine;
+        }
         return observe(host, machine);
+    }
+
+    /** Runs the machines without their checker, which reads a whole snapshot before it restores any. The listener gets each with its host. */
+    public void runUnchecked(ObjIntConsumer<StateMachine<C, R>> listener) {
+        atUncheckedStart = listener;
     }
 
     @Override

@@ -6,13 +6,12 @@ import java.io.InputStream;
 
 /** A state that is only its size. A command adds so many KiB to its snapshots, and returns their total. */
 final class Ballast implements StateMachine<Long, Long> {
-    private final Runnable onLoading;
+    private Runnable onLoading = () -> {};
     private long kibibytes;
-    private boolean loaded;
 
-    /** @param onLoading runs after each KiB of the first restore */
-    Ballast(Runnable onLoading) {
-        this.onLoading = onLoading;
+    /** Sets what runs after each KiB of the next restore. */
+    void onLoading(Runnable listener) {
+        onLoading = listener;
     }
 
     long kibibytes() {
@@ -36,10 +35,8 @@ final class Ballast implements StateMachine<Long, Long> {
         kibibytes = 0;
         while (in.readNBytes(1 << 10).length > 0) {
             kibibytes++;
-            if (!loaded) {
-                onLoading.run();
-            }
+            onLoading.run();
         }
-        loaded = true;
+        onLoading = () -> {};
     }
 }

@@ -78,7 +78,7 @@ public final class RoomRun implements SeedRun {
         processes.run(Duration.ofNanos(random.nextLong(10 * Timing.ELECTION_NANOS)));
         hosts.join(new TightHosts.Room(TightHosts.AMPLE, TightHosts.AMPLE));
         hosts.recover();
-        hosts.steps().compareStates();
+        hosts.compareStates();
         int done = (int) requests.stream()
                 .filter(request -> request.isDone() && !request.isCompletedExceptionally())
                 .count();

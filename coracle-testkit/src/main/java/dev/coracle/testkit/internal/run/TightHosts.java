@@ -10,6 +10,7 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
@@ -24,7 +25,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Three roomy hosts with groups of unequal sizes, and further hosts with little room. Checks what arrives on those. Sizes are in KiB. */
@@ -77,16 +77,17 @@ final class TightHosts implements AutoCloseable {
                             () -> HEAP_LIMIT_BYTES + ((used(host) - roomOf(host).heap()) << 10));
         });
         for (Load load : loads) {
-            cluster.newGroup(load.name(), Codec.int64(), Codec.int64()).setReplicaCounts(Set.of(3));
-            cluster.declare(
-                    load.name(), 0, host -> type(load.name(), () -> newMachine(processes.numberOf(host), load)));
+            HostedGroup<Long, Long> group = cluster.newGroup(load.name(), Codec.int64(), Codec.int64());
+            group.setReplicaCounts(Set.of(3));
+            group.runUnchecked((machine, host) -> onStart(host, load, (Ballast) machine));
+            cluster.declare(load.name(), 0, host -> type(load.name()));
         }
         steps = new RunSteps(cluster, 3, random);
         remote = new HostGateways(cluster).remote();
     }
 
-    private static GroupType<Long, Long, Ballast> type(String name, Supplier<Ballast> machines) {
-        return GroupType.of(name, group -> machines.get(), Codec.int64(), Codec.int64())
+    private static GroupType<Long, Long, Ballast> type(String name) {
+        return GroupType.of(name, group -> new Ballast(), Codec.int64(), Codec.int64())
                 .catchUpEntries(0)
                 .replicas(3);
     }
@@ -95,8 +96,7 @@ final class TightHosts implements AutoCloseable {
     void fill() {
         recover();
         for (Load load : loads) {
-            RaftClient<Long, Long> client =
-                    remote.get().client(load.name(), type(load.name(), () -> new Ballast(() -> {})));
+            RaftClient<Long, Long> client = remote.get().client(load.name(), type(load.name()));
             await(await(client.openSession()).propose((long) load.size()));
             recover();
             for (int host = 0; host < 3; host++) {
@@ -140,14 +140,14 @@ final class TightHosts implements AutoCloseable {
                 .sum();
     }
 
-    private Ballast newMachine(int host, Load load) {
+    private void onStart(int host, Load load, Ballast machine) {
         // The replicas of a host that starts were placed earlier.
         boolean arrives = cluster.host(host) != null;
         Room room = roomOf(host);
         if (arrives && (load.size() > room.heap() + 1 || load.size() > room.disk() + DISK_SLACK)) {
             processes.violated(Invariant.MOVES_FIT, load + " is moved to host " + host + " with " + room);
         }
-        Ballast machine = new Ballast(() -> {
+        machine.onLoading(() -> {
             if (arrives && used(host) > room.heap() + HEAP_SLACK) {
                 processes.violated(
                         Invariant.HEAPS_KEEP_ROOM,
@@ -155,7 +155,6 @@ final class TightHosts implements AutoCloseable {
             }
         });
         Objects.requireNonNull(machines.get(host)).put(load, machine);
-        return machine;
     }
 
     <T extends @Nullable Object> CompletableFuture<T> call(
@@ -198,6 +197,19 @@ final class TightHosts implements AutoCloseable {
     /** Waits until each group has three voters that have caught up. */
     void recover() {
         until("a group lacks a copy", () -> processes.runUntil(steps.operator()::isHealthy, RunSteps.STEP));
+    }
+
+    /** Checks that each voter has its group's whole state. Called after {@link #recover}. */
+    void compareStates() {
+        for (Load load : loads) {
+            for (int host : cluster.group(load.name()).among(steps.operator().voters())) {
+                Ballast machine = machines.getOrDefault(host, Map.of()).get(load);
+                RunSteps.require(
+                        Invariant.SNAPSHOTS_ALIKE,
+                        machine != null && machine.kibibytes() == load.size(),
+                        "host " + host + " lacks a part of " + load);
+            }
+        }
     }
 
     HostCluster cluster() {
