@@ -236,7 +236,7 @@ public final class Planner {
     }
 
     /**
-     * Checks that the voters have room for the replicas of some hosts, which do not vote in this planner's catalogue. A silent voter may have room.
+     * Checks that the voters have room for the replicas of some hosts, which do not vote in this planner's catalogue. If all candidates are silent, the moves wait.
      *
      * @throws IllegalArgumentException if they have not, with the figures
      */
@@ -246,12 +246,9 @@ public final class Planner {
             while (row.assignment() != null && hosts.size() < replicasOf(row)) {
                 Optional<Long> target = bestTarget(row, hosts, replicasOf(row), host -> refusalOf(row, host) == null);
                 if (target.isEmpty()) {
-                    List<Long> others = state.hosts().stream()
-                            .filter(host -> !hosts.contains(host) && mayKeep(host, row))
-                            .toList();
-                    if (!Collections.disjoint(row.hosts(false), drained)
-                            && !others.isEmpty()
-                            && others.stream().allMatch(survey::answers)) {
+                    boolean lacksRoom = state.hosts().stream()
+                            .anyMatch(host -> !hosts.contains(host) && mayKeep(host, row) && survey.answers(host));
+                    if (!Collections.disjoint(row.hosts(false), drained) && lacksRoom) {
                         throw new IllegalArgumentException("\"" + row.name() + "\" fits on no other host: "
                                 + refusals(hosts, host -> refusalOf(row, host))
                                 + ". Add a host or make room first. If the host's files are gone, remove it as lost");

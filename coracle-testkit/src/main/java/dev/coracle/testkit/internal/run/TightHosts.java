@@ -94,6 +94,7 @@ final class TightHosts implements AutoCloseable {
 
     /** Waits for the first hosts, and gives the groups their sizes and their snapshots. */
     void fill() {
+        until("the first hosts do not vote", () -> steps.operator().voters().size() == 3);
         recover();
         for (Load load : loads) {
             RaftClient<Long, Long> client = remote.get().client(load.name(), type(load.name()));
