@@ -136,7 +136,10 @@ groups:
         annotations:
           summary: "Replicas of type {{ $labels.type }} on {{ $labels.instance }} have not caught up, or do not vote. Stop no other host."
       - alert: CoracleReplicasWarn
-        expr: coracle_groups_warning > 0
+        # The new replica of each move warns that it does not vote yet.
+        expr: >-
+          coracle_groups_warning > 0
+          unless on (job) sum by (job) (coracle_groups_warning) <= max by (job) (coracle_placement_moving)
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -30,7 +30,10 @@ final class ClusterHealth {
     ClusterHealth(List<MemberReport> reports, boolean ofHosts) {
         this.ofHosts = ofHosts;
         this.reports = reports;
-        this.problems = MemberReport.problems(reports);
+        // Each move has a replica that awaits its vote. GroupHealth knows when that is a fault.
+        this.problems = MemberReport.problems(reports).stream()
+                .filter(problem -> !(Phrase.REPLICA.isIn(problem) && Phrase.AWAITS_VOTE.isIn(problem)))
+                .toList();
         this.leader = findLeader(reports);
     }
 

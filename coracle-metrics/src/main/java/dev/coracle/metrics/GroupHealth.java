@@ -179,7 +179,9 @@ final class GroupHealth {
                                     ? status.unreadyReason()
                                     : String.join(". ", status.warnings()));
             boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
-            if (!text.isEmpty() && !inTransit) {
+            // A short move may be missing from the placement.
+            boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
+            if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("node " + host + ": " + text);
             }
         });

@@ -4,6 +4,7 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
 import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -98,7 +99,8 @@ final class HostsHealth {
                             + " moved, and no host can join");
         }
         reports.forEach(report -> problems.addAll(hosts.problemsOf(report)));
-        problems.removeIf(problem -> problem.contains(" is the leader according to "));
+        problems.removeIf(problem -> problem.contains(" is the leader according to ")
+                || (!hosts.reachesMajority() && Phrase.GROUPS_SERVE_ALONE.isIn(problem)));
         if (placement != null) {
             for (String warning : placement.details().warnings()) {
                 if (problems.stream().noneMatch(problem -> problem.contains(warning))) {

@@ -108,7 +108,7 @@ function showGroup(row, group) {
   setText(find('.move', row), move ? `${move.from.join(', ') || 'new'} → ${move.to === '0' ? 'removed' : move.to}` : '');
   find('progress', row).hidden = !progress;
   if (progress) find('progress', row).value = group.bytes > 0 ? progress.bytes / group.bytes : 0;
-  setText(find('.progress', row), progress ? `${bytes(progress.bytes)} in ${duration(progress.seconds)}` : '');
+  setText(find('.progress', row), progress ? `${bytes(progress.bytes)}, for ${duration(progress.seconds)}` : '');
   setValue(find('.notes', row), visible([progress?.lastFailure, ...group.notes].filter(Boolean).join('. ')));
   setValue(find('.size', row), group.bytes < 0 ? '–' : bytes(group.bytes));
   setValue(find('.timers', row), group.timers < 0 ? '–' : number(group.timers));

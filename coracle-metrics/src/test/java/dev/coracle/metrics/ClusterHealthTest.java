@@ -116,6 +116,7 @@ class ClusterHealthTest {
         List<String> warnings = switch (state) {
             case "warns" -> List.of("its certificate expires soon");
             case "hangs" -> List.of("its state machine hangs: it has been applying entry 5");
+            case "receives" -> List.of("its replica of \"g\" warns: node 3 does not vote yet: it is catching up");
             case "full" -> List.of("its disk is nearly full");
             default -> List.of();
         };

@@ -20,6 +20,7 @@ class HostsHealthTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ok ok ok                             | Lff fLf     | OK       | Healthy, survives one failure         | 0
+            ok ok receives                       | Lff         | OK       | Healthy, survives one failure         | 0
             ok ok ok ok ok                       | Lff-- --fLf | OK       | Healthy, survives one failure         | 0
             ok ok dead                           | Lff fLf fLf | WARNING  | Groups need attention                 | 3
             ok ok ok ok dead                     | -Lf-f --Lff | WARNING  | Groups need attention                 | 2

@@ -75,8 +75,9 @@ class PlacedHostsTest {
         hours = new RuleTests("h");
         start("a");
         start("b");
-        List<String> two = scrapesWith("coracle_placement_missing_replicas", "coracle_placement_obstacles");
-        minutes.atLeast(two, "ReplicasMissing", "PlacementBlocked");
+        List<String> two = scrapesWith(
+                "coracle_placement_missing_replicas", "coracle_placement_obstacles", "coracle_placement_zones_at_risk");
+        minutes.atLeast(two, "ReplicasMissing", "PlacementBlocked", "ZoneAtRisk");
         hours.atLeast(two, "NoBackup");
 
         start("c");
@@ -126,7 +127,6 @@ class PlacedHostsTest {
         HoldsLost | coracle_store_lost_holds_total | 0+1x30
         ReplicasBehind | coracle_groups_behind | 1+0x30
         EffectsNearlyFull | coracle_effects_fill_ratio | 0.9+0x30
-        ZoneAtRisk | coracle_placement_zones_at_risk | 1+0x30
         MovesStalled | coracle_placement_stalled | 1+0x20 0 0 0 1 0 0 0 1 0 0
         """.lines()
                 .map(row -> row.split(" \\| ", -1))
@@ -146,6 +146,8 @@ class PlacedHostsTest {
                 Map.of(
                         "coracle_placement_moving",
                         "8+0x30",
+                        "coracle_groups_warning",
+                        "1+0x30",
                         "coracle_groups_leaderless",
                         "1+0x30",
                         "coracle_groups_behind",
