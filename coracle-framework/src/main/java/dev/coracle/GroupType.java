@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *         GroupType.of("counter", group -> new Counter(), Codec.int64(), Codec.int64()).snapshotEntries(10_000);
  * }</pre>
  *
- * <p>A group keeps the name of its type for good, and whether its machine is a {@link DiskStateMachine}.
+ * <p>A group keeps the name of its type for good, and whether its machine is a {@link DiskStateMachine}. To move it to the disk,
+ * {@linkplain HostClient#restore restore} its backup into a new cluster that declares it so.
  *
  * @param <C> the commands
  * @param <R> the results

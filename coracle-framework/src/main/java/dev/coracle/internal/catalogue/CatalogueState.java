@@ -185,7 +185,8 @@ public record CatalogueState(
                 : "is " + describe(count) + ", and is declared as " + describe(declared.shards());
         return conflict == null
                 ? null
-                : "\"" + name + "\" " + conflict + "; that cannot change, so declare it as it is, or use another name";
+                : "\"" + name + "\" " + conflict + "; that cannot change, so declare it as it is, or use another name"
+                        + first.traits().adviceFor(declared.traits());
     }
 
     private static String describe(int shards) {

@@ -31,6 +31,14 @@ public record GroupTraits(String type, String kind, boolean onDisk) {
                 : "has its state machine " + place() + ", and is declared with one " + declared.place();
     }
 
+    /** A further sentence for a {@link #conflict}, if there is a way to the declared traits; otherwise empty. */
+    String adviceFor(GroupTraits declared) {
+        return !onDisk && declared.onDisk && type.equals(declared.type)
+                ? ". To move it to the disk, take a backup, start a new cluster that declares it on disk, and run"
+                        + " `cluster restore-groups --replace` there: see docs/guide/disk-state.md"
+                : "";
+    }
+
     private String place() {
         return onDisk ? "on disk" : "on the heap";
     }
