@@ -40,3 +40,20 @@ jobs:
       - run: JAVA_HOME_17="$JAVA_HOME_17_X64" JAVA_HOME_25="$JAVA_HOME_25_X64" .ci/run ${{ matrix.steps }}
         env:
           CORACLE_CI_ALLOW_MISSING: 1
+
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: cmd
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B -ntp -pl coracle-cli -am package "-Dtest=Windows*Test,BackupPipesTest,ShardsToDiskTest"
+      - run: mkdir unpacked && for %%a in (coracle-cli\target\coracle-*.tar.gz) do tar -xzf %%a -C unpacked --strip-components=1
+      - run: unpacked\coracle.cmd demo --exit

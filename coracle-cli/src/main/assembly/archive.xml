@@ -6,6 +6,7 @@
   </formats>
   <files>
     <file><source>${project.basedir}/../coracle</source><fileMode>0755</fileMode></file>
+    <file><source>${project.basedir}/../coracle.cmd</source><fileMode>0644</fileMode></file>
     <file><source>${project.basedir}/../LICENSE</source><fileMode>0644</fileMode></file>
     <file><source>${project.build.directory}/${project.build.finalName}.jar</source><fileMode>0644</fileMode></file>
   </files>

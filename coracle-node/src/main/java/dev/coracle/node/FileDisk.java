@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +40,9 @@ import java.util.concurrent.TimeUnit;
  * <p>On POSIX systems a file lock belongs to the process, and is released when <em>any</em> handle of the same inode is
  * closed. This class therefore refuses to open a locked file again, and to lock a file that is open twice. Both checks
  * compare inodes, so they work across different paths to one file.
+ *
+ * <p>Windows is supported for development. Java cannot sync a directory there, nor a file that is open only for reading, so a power
+ * failure may lose data. A file's real path stands in for its inode.
  */
 public final class FileDisk implements Disk {
     /**
@@ -52,13 +56,20 @@ public final class FileDisk implements Disk {
 
     private static final String NO_FILE = ".coracle-no-such-file";
 
+    /** A lock on Windows also keeps readers out of its range, such as {@code wal verify}. So it begins beyond all data. */
+    private static final long WINDOWS_LOCK_START = 1L << 62;
+
     /** Creates a disk that accesses the default file system. */
     public FileDisk() {}
 
     @Override
     public List<String> list(Path directory) throws IOException {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(directory)) {
-            return names(children);
+            List<String> names = names(children);
+            if (WindowsFiles.isWindows(directory)) {
+                names.removeIf(WindowsFiles::isDeleted);
+            }
+            return names;
         }
     }
 
@@ -131,7 +142,7 @@ public final class FileDisk implements Disk {
             }
             FileChannel channel = FileChannel.open(path, options(mode), ownerOnly(path, "rw-------"));
             try {
-                return new OpenFile(channel, inode(path));
+                return new OpenFile(channel, inode(path), WindowsFiles.isWindows(path) ? WINDOWS_LOCK_START : 0);
             } catch (IOException e) {
                 channel.close();
                 throw e;
@@ -141,7 +152,27 @@ public final class FileDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        if (WindowsFiles.isWindows(from)) {
+            WindowsFiles.retry(() -> renameOnWindows(from, to));
+        } else {
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
+    private static void renameOnWindows(Path from, Path to) throws IOException {
+        synchronized (OPEN_FILES) {
+            List<OpenFile> moved = openFilesAt(from);
+            List<OpenFile> replaced = openFilesAt(to);
+            if (replaced.isEmpty()) {
+                Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+            } else {
+                WindowsFiles.replaceOpen(from, to);
+            }
+            replaced.forEach(OpenFile::forgetName);
+            for (OpenFile file : moved) {
+                file.inode = inode(to);
+            }
+        }
     }
 
     @Override
@@ -155,6 +186,9 @@ public final class FileDisk implements Disk {
 
     @Override
     public boolean isSameVolume(Path one, Path other) throws IOException {
+        if (WindowsFiles.isWindows(one)) {
+            return Objects.equals(one.toRealPath().getRoot(), other.toRealPath().getRoot());
+        }
         try {
             // Device numbers cannot tell two mounts of one file system apart. So try to rename a file that does not
             // exist. If the mounts differ, Linux reports that error before it notices that the file is missing.
@@ -171,11 +205,28 @@ public final class FileDisk implements Disk {
 
     @Override
     public void delete(Path path) throws IOException {
-        Files.delete(path);
+        if (WindowsFiles.isWindows(path)) {
+            WindowsFiles.retry(() -> deleteOnWindows(path));
+        } else {
+            Files.delete(path);
+        }
+    }
+
+    private static void deleteOnWindows(Path path) throws IOException {
+        synchronized (OPEN_FILES) {
+            List<OpenFile> deleted = openFilesAt(path);
+            WindowsFiles.delete(path);
+            deleted.forEach(OpenFile::forgetName);
+        }
     }
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
+        if (WindowsFiles.isWindows(directory)) {
+            // Java cannot open a directory there. One that is missing still fails.
+            attributes(directory);
+            return;
+        }
         boolean interrupted = Thread.interrupted();
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
@@ -242,16 +293,29 @@ public final class FileDisk implements Disk {
                 .toList();
     }
 
+    private static List<OpenFile> openFilesAt(Path path) throws IOException {
+        return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS) ? openFiles(inode(path)) : List.of();
+    }
+
     private static final class OpenFile implements DiskFile {
         private final FileChannel channel;
-        private final Object inode;
+        private final long lockStart;
+
+        /** Changes only on Windows, where it is the path. */
+        private volatile Object inode;
+
         private boolean locked;
 
         /** Registers the open file. The caller must hold the lock of {@link #OPEN_FILES}. */
-        OpenFile(FileChannel channel, Object inode) {
+        OpenFile(FileChannel channel, Object inode, long lockStart) {
+            this.lockStart = lockStart;
             this.channel = channel;
             this.inode = inode;
             OPEN_FILES.add(this);
+        }
+
+        private void forgetName() {
+            inode = new Object();
         }
 
         /** Wraps the JDK's exception, which has no message, in one that explains why the file is closed. */
@@ -349,7 +413,7 @@ public final class FileDisk implements Disk {
                     return false;
                 }
                 try {
-                    locked = channel.tryLock() != null;
+                    locked = channel.tryLock(lockStart, Long.MAX_VALUE - lockStart, false) != null;
                     return locked;
                 } catch (OverlappingFileLockException e) {
                     // Other code in this process has locked the file without using this class.

@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -178,11 +179,7 @@ final class StateDatabase implements SharedMemory.Buffer {
             Path from = directory.resolve(name);
             Path to = target.resolve(name);
             if (neverChanges(name)) {
-                try {
-                    Files.createLink(to, from);
-                } catch (IOException | UnsupportedOperationException noLinks) {
-                    Files.copy(from, to);
-                }
+                linkOrCopy(from, to);
             } else if (name.startsWith("MANIFEST-")) {
                 // Compactions go on: they append to the manifest, and may point CURRENT to a new one.
                 try (FileChannel copy = FileChannel.open(Files.copy(from, to), StandardOpenOption.WRITE)) {
@@ -190,6 +187,19 @@ final class StateDatabase implements SharedMemory.Buffer {
                 }
                 Files.writeString(target.resolve("CURRENT"), name + "\n");
             }
+        }
+    }
+
+    private static void linkOrCopy(Path from, Path to) throws IOException {
+        if (Files.readAttributes(from, BasicFileAttributes.class).fileKey() == null) {
+            // As on Windows, where a link to an open file may keep an old checkpoint from being deleted.
+            Files.copy(from, to);
+            return;
+        }
+        try {
+            Files.createLink(to, from);
+        } catch (IOException | UnsupportedOperationException noLinks) {
+            Files.copy(from, to);
         }
     }
 

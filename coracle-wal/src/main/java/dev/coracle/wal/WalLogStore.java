@@ -377,7 +377,9 @@ public final class WalLogStore implements LogStore {
 
     /** Java reports no error numbers. */
     private static boolean saysNoSpace(IOException e) {
-        return String.valueOf(e.getMessage()).contains("No space left");
+        String text = String.valueOf(e.getMessage());
+        // The second is what Windows says.
+        return text.contains("No space left") || text.contains("not enough space on the disk");
     }
 
     private void noteRoom(boolean room, long bytes) {

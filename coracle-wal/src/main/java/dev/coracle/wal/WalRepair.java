@@ -51,6 +51,10 @@ public final class WalRepair {
             if (disk.exists(location.log())) {
                 segments = SegmentDirectory.lock(disk, location.log(), SegmentDirectory.names(disk, location.log()));
             }
+            if (!locks.isEmpty()) {
+                // The directory's lock keeps members out, and Windows renames no directory that has open files.
+                SegmentDirectory.closeAll(segments);
+            }
             return moveAside(disk, location);
         } catch (IOException e) {
             throw Damage.failed("move aside", location.directory(), e);

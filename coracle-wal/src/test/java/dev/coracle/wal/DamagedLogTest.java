@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is cut off as the rest of a crash, and what is refused. */
-final class DamagedLogTest {
+class DamagedLogTest {
     @TempDir
     private Path root;
 

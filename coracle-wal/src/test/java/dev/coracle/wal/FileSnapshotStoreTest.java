@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class FileSnapshotStoreTest {
+class FileSnapshotStoreTest {
     private static final long SEED = 20260104;
     private static final int SMALL_BYTES = FileSnapshotStore.SMALL_BYTES;
 

@@ -8,6 +8,7 @@ import static dev.coracle.wal.LogFixture.snapshot;
 import static dev.coracle.wal.LogFixture.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.coracle.contracts.Recovered;
 import dev.coracle.node.FileDisk;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class WalLogStoreTest {
+class WalLogStoreTest {
     @TempDir
     private Path root;
 
@@ -431,6 +432,7 @@ final class WalLogStoreTest {
 
     @Test
     void everythingBelongsToTheOwnerAlone() throws IOException, StorageException {
+        assumeThat(root.getFileSystem().supportedFileAttributeViews()).contains("posix");
         log.saveSnapshot(snapshot(1, 1), new byte[0]);
         try (WalLogStore store = log.open()) {
             prepare(store);

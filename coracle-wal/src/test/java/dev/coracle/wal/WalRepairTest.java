@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@link WalRepair} moves, and when it does not. */
-final class WalRepairTest {
+class WalRepairTest {
     private final Disk disk = new FileDisk();
 
     @TempDir
@@ -73,23 +75,26 @@ final class WalRepairTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Symbolic links need a privilege")
     void linksStayAndTheirFilesAreMoved() throws IOException, StorageException {
         Path data = Files.createDirectory(root.resolve("data"));
         Path volume = Files.createDirectory(root.resolve("volume"));
         Files.createDirectory(volume.resolve("lost+found"));
         Files.createDirectory(data.resolve("lost+found"));
         Files.createSymbolicLink(data.resolve("wal"), volume);
+        Files.createFile(data.resolve("lock"));
         write(data.resolve("wal"), data.resolve("snap"));
 
         Path target = WalRepair.wipe(disk, find(data));
 
-        assertThat(names(data)).containsExactly("/lost+found", "/wal");
+        assertThat(names(data)).containsExactly("/lock", "/lost+found", "/wal");
         assertThat(data.resolve("wal")).isSymbolicLink();
         assertThat(names(volume)).containsExactly("/lost+found");
         assertThat(WalVerify.verify(disk, target, null).verdict()).isEqualTo(WalVerdict.SOUND);
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Symbolic links need a privilege")
     void nothingIsMovedWhileAVolumeIsMissing() throws IOException, StorageException {
         Path data = root.resolve("data");
         write(data.resolve("wal"), data.resolve("snap"));
@@ -146,8 +151,9 @@ final class WalRepairTest {
 
     private static List<String> names(Path directory) throws IOException {
         try (Stream<Path> paths = Files.walk(directory)) {
-            return new ArrayList<>(paths.map(path ->
-                            path.toString().substring(directory.toString().length()))
+            return new ArrayList<>(paths.map(path -> path.toString()
+                            .substring(directory.toString().length())
+                            .replace('\\', '/'))
                     .filter(name -> !name.isEmpty())
                     .sorted()
                     .toList());

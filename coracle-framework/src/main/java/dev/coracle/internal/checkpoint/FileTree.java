@@ -125,6 +125,17 @@ public record FileTree(Disk disk, Path root) {
 
     /** Replaces a file in one step by a copy of the one that has this name in a tree, which may be this one. */
     void replace(String name, FileTree source, boolean sync) throws IOException {
+        disk.rename(copyBeside(name, source, sync), path(name));
+    }
+
+    /** Replaces a file by a copy of itself, in two steps: Windows replaces no file that is open, also under another name. */
+    void separate(String name) throws IOException {
+        Path copy = copyBeside(name, this, false);
+        disk.delete(path(name));
+        disk.rename(copy, path(name));
+    }
+
+    private Path copyBeside(String name, FileTree source, boolean sync) throws IOException {
         Path temporary = path(name + ".coracle-copy");
         try (DiskFile copy = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
             source.read(name, copy::write);
@@ -132,7 +143,7 @@ public record FileTree(Disk disk, Path root) {
                 copy.sync();
             }
         }
-        disk.rename(temporary, path(name));
+        return temporary;
     }
 
     /** Deletes all but the root, which may be a link or a mount point. Follows no other link, and syncs nothing. */

@@ -94,7 +94,12 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             }
             copies.add(name);
             copiedBytes += file.getValue().size();
-            if (linked) {
+            if (file.getValue().identity() == null) {
+                // It may be a link. That is harmless only if it never changes.
+                if (!neverChanges) {
+                    tree.separate(name);
+                }
+            } else if (linked) {
                 tree.replace(name, tree, false);
                 unlinkedBytes += file.getValue().size();
                 if (unlinkedBytes > NEGLIGIBLE_BYTES) {

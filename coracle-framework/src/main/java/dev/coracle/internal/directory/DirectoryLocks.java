@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** The file locks that keep other processes out of a data directory. Not thread-safe. */
 final class DirectoryLocks {
@@ -45,7 +45,7 @@ final class DirectoryLocks {
      */
     void lockParts(boolean onDisk) throws StartException, StorageException {
         // Snapshots and checkpoints may share a directory.
-        Set<@Nullable Object> locked = new HashSet<>();
+        Set<Object> locked = new HashSet<>();
         for (String name : onDisk
                 ? List.of(DirectoryParts.SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)
                 : List.of(DirectoryParts.SNAPSHOTS)) {
@@ -54,7 +54,9 @@ final class DirectoryLocks {
                 Path real = disk.realPath(part);
                 boolean elsewhere =
                         disk.exists(real) && !(real.startsWith(disk.realPath(path)) && disk.isSameVolume(path, part));
-                if (elsewhere && locked.add(disk.attributes(real).identity())) {
+                if (elsewhere
+                        && locked.add(
+                                Objects.requireNonNullElse(disk.attributes(real).identity(), real))) {
                     held.add(held.size() - 1, lock(disk, part, Directories.LOCK));
                 }
             } catch (IOException e) {

@@ -1,0 +1,34 @@
+package dev.coracle.testsupport;
+
+import java.lang.reflect.Field;
+import java.nio.file.Path;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Puts a test's {@link TempDir} fields on a file system that refuses what Windows documents that it refuses. The files are real. On Windows
+ * itself it does nothing.
+ */
+public final class WindowsRules implements BeforeEachCallback {
+    /** Called by JUnit. */
+    public WindowsRules() {}
+
+    @Override
+    public void beforeEach(ExtensionContext context) throws IllegalAccessException {
+        if (OS.WINDOWS.isCurrentOs()) {
+            return;
+        }
+        WindowsFileSystem files = new WindowsFileSystem();
+        Object test = context.getRequiredTestInstance();
+        for (Class<?> type = test.getClass(); type != null; type = type.getSuperclass()) {
+            for (Field field : type.getDeclaredFields()) {
+                if (field.isAnnotationPresent(TempDir.class)) {
+                    field.setAccessible(true);
+                    field.set(test, files.wrap((Path) field.get(test)));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+@echo off
+rem Runs Coracle's command line on Windows: coracle --help
+rem Status 3: no Java, or a checkout that is not built. Any other is the command's.
+setlocal DisableDelayedExpansion
+
+set "jar=%~dp0coracle-cli.jar"
+if not exist "%jar%" set "jar=%~dp0coracle-cli\target\coracle-cli.jar"
+if not exist "%jar%" goto unbuilt
+
+set "java=%JAVA_HOME%\bin\java.exe"
+if not defined JAVA_HOME goto search
+if exist "%java%" goto run
+
+:search
+set "java=java.exe"
+java.exe -version >nul 2>nul
+if errorlevel 1 goto nojava
+
+:run
+rem The JVM's own warnings would go to the standard output, which may be a backup.
+"%java%" -Xlog:all=off:stdout -Xlog:all=warning:stderr -XX:+DisplayVMOutputToStderr -jar "%jar%" %*
+exit /b %errorlevel%
+
+:unbuilt
+echo coracle: build it first, and again after each change: mvn -DskipTests -pl coracle-cli -am package 1>&2
+exit /b 3
+
+:nojava
+echo coracle: needs Java of version 17 or later and found none. Install one or set JAVA_HOME. 1>&2
+exit /b 3
