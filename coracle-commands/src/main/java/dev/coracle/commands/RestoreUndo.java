@@ -6,7 +6,9 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.node.FileDisk;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Makes a directory missing or empty again after a restore into it has failed. Created before the restore. */
 final class RestoreUndo {
@@ -14,6 +16,9 @@ final class RestoreUndo {
 
     /** Keeps members from starting with a part of the data, and so is deleted after them. */
     private static final String MARKER = "restoring";
+
+    /** What a restore writes before the end of its stream. Anything else was put there by somebody else. */
+    private static final List<String> PARTS = List.of("wal", "wal.synced", "log", "snap", "checkpoints", "groups");
 
     private final Disk disk = new FileDisk();
     private final Path directory;
@@ -37,20 +42,18 @@ final class RestoreUndo {
             if (!lock.tryLock() || !isUnfinished()) {
                 return;
             }
-            for (String name : Directories.contents(disk, directory)) {
+            for (String name : PARTS) {
                 Path part = directory.resolve(name);
-                if (disk.attributes(part).kind() == Disk.Attributes.Kind.DIRECTORY) {
+                if (Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS)) {
                     Directories.deleteContents(disk, part);
                 }
-                if (!name.equals(LOCK) && !name.equals(MARKER)) {
-                    disk.delete(part);
-                }
+                Files.deleteIfExists(part);
             }
             disk.syncDirectory(directory);
             disk.delete(directory.resolve(MARKER));
             disk.delete(directory.resolve(LOCK));
         }
-        if (!existed) {
+        if (!existed && disk.list(directory).isEmpty()) {
             disk.delete(directory);
         }
     }
