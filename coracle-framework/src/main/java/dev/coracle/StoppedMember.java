@@ -313,7 +313,7 @@ public final class StoppedMember implements AutoCloseable {
         } catch (IOException e) {
             throw ClusterFile.ioFailure("read", directory.path(), e);
         }
-        return reader.lastEvent();
+        return reader.lastEvent(recovered.hardState().commit());
     }
 
     /** The ids of the cluster's members at the end of the log. */

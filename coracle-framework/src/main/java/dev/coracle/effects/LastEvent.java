@@ -8,9 +8,11 @@ public final class LastEvent {
     private final String source;
     private final String group;
     private final EffectId id;
+    private final long committedIndex;
 
     /** Takes the values of the accessors. */
-    public LastEvent(String source, String group, EffectId id) {
+    public LastEvent(String source, String group, EffectId id, long committedIndex) {
+        this.committedIndex = committedIndex;
         this.source = source;
         this.group = group;
         this.id = id;
@@ -31,10 +33,22 @@ public final class LastEvent {
         return id;
     }
 
+    /**
+     * The last entry that was known to be committed. It is below that of the {@link #id} only for a recovery, which keeps the survivor's whole log.
+     * If a later leader had replaced the entries between, receivers take their events and messages for repetitions.
+     */
+    public long committedIndex() {
+        return committedIndex;
+    }
+
     /** The same in words, for an operator. */
     @Override
     public String toString() {
         return "source " + source + (group.isEmpty() ? "" : " (" + group + ")") + ": the state has its events up to "
-                + id + "; receivers may have later ones";
+                + id + "; receivers may have later ones"
+                + (committedIndex >= id.index()
+                        ? ""
+                        : ". The entries " + (committedIndex + 1) + " to " + id.index()
+                                + " were not known to be committed; a receiver with later ones may never get their events and messages");
     }
 }

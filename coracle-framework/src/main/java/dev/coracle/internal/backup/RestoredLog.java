@@ -95,7 +95,7 @@ public record RestoredLog(
         return new RestoredLog(
                 new EntryId(term[0], reader.head().lastIndex()),
                 required[0],
-                source.lastEvent().orElse(null));
+                source.lastEvent(reader.head().lastIndex()).orElse(null));
     }
 
     /**

@@ -13,13 +13,15 @@ import java.util.Optional;
  * The reply to {@link CallKind#RECOVER_GROUP}.
  *
  * @param lastTerm that of the survivor's last entry
- * @param source that of its events, or 0. Hosts of release 4d560711 send neither number
+ * @param source that of its events, or 0. Hosts of release 4d560711 send none of these numbers
+ * @param commit how far the survivor knows its log to be committed
  */
-public record RecoveryCall(GroupRecovery plan, long lastTerm, long source) {
+public record RecoveryCall(GroupRecovery plan, long lastTerm, long source, long commit) {
     public Optional<LastEvent> lastEvent() {
         return source == 0
                 ? Optional.empty()
-                : Optional.of(SourceReader.lastEvent(source, plan.group(), new EntryId(lastTerm, plan.lastIndex())));
+                : Optional.of(
+                        SourceReader.lastEvent(source, plan.group(), new EntryId(lastTerm, plan.lastIndex()), commit));
     }
 
     public byte[] encode() {
@@ -31,6 +33,7 @@ public record RecoveryCall(GroupRecovery plan, long lastTerm, long source) {
                 .ids(plan.silent())
                 .int64(lastTerm)
                 .int64(source)
+                .int64(commit)
                 .toByteArray();
     }
 
@@ -40,7 +43,7 @@ public record RecoveryCall(GroupRecovery plan, long lastTerm, long source) {
         GroupRecovery plan = new GroupRecovery(
                 in.text("group"), in.int64("survivor"), in.int64("lastIndex"), in.ids("lost"), in.ids("silent"));
         return in.hasMore()
-                ? new RecoveryCall(plan, in.int64("lastTerm"), in.int64("source"))
-                : new RecoveryCall(plan, 0, 0);
+                ? new RecoveryCall(plan, in.int64("lastTerm"), in.int64("source"), in.int64("commit"))
+                : new RecoveryCall(plan, 0, 0, 0);
     }
 }

@@ -124,7 +124,7 @@ public final class EffectReport {
         if (!open.isEmpty()) {
             warnings.add("its messages to \"" + open.get(0).recipient() + "\""
                     + (open.size() > 1 ? " and " + (open.size() - 1) + " more groups" : "")
-                    + " have a gap since a restore or a recovery; `cluster effects` lists all gaps");
+                    + " have a gap since a restore, a recovery or a changed rule; `cluster effects` lists all gaps");
         }
         EffectState.Counts counts = state.counts();
         if (since(counts.firstTimerMillis()).compareTo(PATIENCE) > 0) {

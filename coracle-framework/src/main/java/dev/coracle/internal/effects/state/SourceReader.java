@@ -22,9 +22,13 @@ public final class SourceReader {
     private EntryId last = new EntryId(0, 0);
 
     /** The report for a log that ends with an entry. */
-    public static LastEvent lastEvent(long source, String group, EntryId last) {
+    public static LastEvent lastEvent(long source, String group, EntryId last, long commit) {
         // Positions are unsigned.
-        return new LastEvent(HexFormat.of().toHexDigits(source), group, new EffectId(last.term(), last.index(), -1));
+        return new LastEvent(
+                HexFormat.of().toHexDigits(source),
+                group,
+                new EffectId(last.term(), last.index(), -1),
+                Math.min(commit, last.index()));
     }
 
     /** Reads the beginning of what follows a snapshot's head, and returns a stream that still has all of it. */
@@ -66,7 +70,9 @@ public final class SourceReader {
     }
 
     /** Empty if the group's commands have no effects. */
-    public Optional<LastEvent> lastEvent() {
-        return origin.active() ? Optional.of(lastEvent(origin.identity(), origin.group(), last)) : Optional.empty();
+    public Optional<LastEvent> lastEvent(long commit) {
+        return origin.active()
+                ? Optional.of(lastEvent(origin.identity(), origin.group(), last, commit))
+                : Optional.empty();
     }
 }

@@ -141,7 +141,8 @@ public final class GroupRecoverer {
             plan = new RecoveryCall(
                     new GroupRecovery(group, survivor, best.last().index(), lost, silent),
                     best.last().term(),
-                    best.source());
+                    best.source(),
+                    best.commit());
             if (dryRun) {
                 return null;
             }

@@ -15,14 +15,22 @@ import java.util.List;
  * @param voters their member ids; empty if it has not run
  * @param doubt why the group cannot go on from its files at present; empty if they have been read, and are sound
  * @param source the source of its events; 0 if it has none, or the host does not know it
+ * @param commit how far its log is known to be committed
  */
 public record ReplicaFacts(
-        long clusterId, boolean mayBeDamaged, long term, EntryId last, List<Long> voters, String doubt, long source) {
+        long clusterId,
+        boolean mayBeDamaged,
+        long term,
+        EntryId last,
+        List<Long> voters,
+        String doubt,
+        long source,
+        long commit) {
     /** Of a host without a replica. */
-    public static final ReplicaFacts NONE = new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of(), "", 0);
+    public static final ReplicaFacts NONE = new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of(), "", 0, 0);
 
     public ReplicaFacts withDoubt(String text) {
-        return new ReplicaFacts(clusterId, mayBeDamaged, term, last, voters, text, source);
+        return new ReplicaFacts(clusterId, mayBeDamaged, term, last, voters, text, source, commit);
     }
 
     public long highestTerm() {
@@ -39,6 +47,7 @@ public record ReplicaFacts(
                 .ids(voters)
                 .text(doubt)
                 .int64(source)
+                .int64(commit)
                 .toByteArray();
     }
 
@@ -51,6 +60,7 @@ public record ReplicaFacts(
                 new EntryId(in.int64("lastTerm"), in.int64("lastIndex")),
                 in.ids("voters"),
                 in.text("doubt"),
-                in.hasMore() ? in.int64("source") : 0);
+                in.hasMore() ? in.int64("source") : 0,
+                in.hasMore() ? in.int64("commit") : 0);
     }
 }

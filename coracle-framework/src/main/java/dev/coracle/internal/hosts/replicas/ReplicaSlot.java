@@ -408,7 +408,8 @@ public final class ReplicaSlot {
                         new EntryId(files.lastTerm(replica.key()), storedLog().lastIndex()),
                         lastVoters(),
                         "",
-                        lastSource());
+                        lastSource(),
+                        view == null ? 0 : view.commit());
     }
 
     /** Whether the replica runs, and has entries that are not on its disk yet. */

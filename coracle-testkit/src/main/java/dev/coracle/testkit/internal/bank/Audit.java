@@ -87,6 +87,11 @@ final class Audit implements Reports {
         Life life = ledger.current().get(group);
         if (last != null && life != null) {
             life.lastEvent = last;
+            life.journal.stream()
+                    .filter(line -> line.entry().index() > last.committedIndex()
+                            && line.entry().index() <= last.id().index()
+                            && ledger.authorOf(line).equals(life))
+                    .forEach(findings::excuse);
         }
     }
 

@@ -51,6 +51,11 @@ final class Findings {
         tried = null;
     }
 
+    /** A recovery has brought a line that was never committed, and has said that its effects may not arrive. */
+    void excuse(Booking line) {
+        excused.add(line.payment());
+    }
+
     boolean excuses(Booking line) {
         return excused.contains(line.payment());
     }
