@@ -204,7 +204,7 @@ public enum Invariant {
      */
     FULL_DISKS_WAIT,
 
-    /** An operator who stops a host only when {@code canStop} allows it never leaves a working group without its majority. */
+    /** An operator who stops a host only when {@code canStop} allows it, or only when all are ready, never leaves a working group without its majority. */
     MAINTENANCE_KEEPS_MAJORITY,
 
     /**
@@ -246,7 +246,7 @@ public enum Invariant {
     /** After the faults, each group has its number of replicas, the hosts' shares are even, and nothing moves any more. */
     PLACEMENT_SETTLES,
 
-    /** With three zones, each group with a number of replicas goes on without any one of them. */
+    /** With three zones, each group with a number of replicas goes on without any one of them, also during moves. */
     ZONES_ARE_DISPENSABLE,
 
     /** A host keeps no files of a replica that has moved away, or whose group was deleted. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.OwnStateMachineTest.GuestList;
+import dev.coracle.wal.WalOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +39,22 @@ class FullDiskTest {
             assertThat(clusterFile(disk)).doesNotContain(cluster.address(3));
             disk.setCapacity(Long.MAX_VALUE);
             assertThat(cluster.runUntil(() -> clusterFile(disk).contains(cluster.address(3)), LONG))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void aMemberJoinsWhileTheDiskRefusesCommands() {
+        try (SimulatedCluster<String, Void> cluster = new SimulatedCluster<>(
+                1, GuestList::new, Codec.utf8(), Codec.nothing(), builder -> builder.segmentBytes(16_384))) {
+            int first = cluster.addHost();
+            int joiner = cluster.addHost();
+            cluster.internals().processes().host(first).disk().setCapacity(WalOptions.DEFAULTS.lowSpaceBytes());
+            cluster.startFirst(first, 1);
+
+            cluster.startJoining(joiner, List.of(first));
+
+            assertThat(cluster.runUntil(() -> cluster.member(joiner) != null, LONG))
                     .isTrue();
         }
     }

@@ -63,4 +63,25 @@ class ReadinessTest {
             assertThat(status.applied()).as("%s", status).isGreaterThanOrEqualTo(index);
         }
     }
+
+    @Test
+    void aJoinerIsReadyOnlyWithItsVote() {
+        try (SimulatedCluster<String, Void> cluster = new SimulatedCluster<>(
+                5, Nothing::new, Codec.utf8(), Codec.nothing(), builder -> builder.segmentBytes(16_384))) {
+            List.of(cluster.addHost(), cluster.addHost(), cluster.addHost())
+                    .forEach(host -> cluster.startFirst(host, 3));
+            cluster.run(Duration.ofSeconds(1));
+            cluster.crash(2);
+            int joiner = cluster.addHost();
+            cluster.startJoining(joiner, List.of(0, 1));
+            cluster.runUntil(() -> cluster.member(joiner) != null, PATIENCE);
+
+            assertThat(cluster.member(joiner).status().activity().unreadyReason())
+                    .contains("does not vote yet");
+
+            cluster.startFirst(2, 3);
+            cluster.run(Duration.ofSeconds(3));
+            assertThat(cluster.member(joiner).status().isReady()).isTrue();
+        }
+    }
 }

@@ -98,15 +98,26 @@ class OperatorScenariosTest {
     @ParameterizedTest
     @EnumSource
     @Execution(CONCURRENT)
-    void allVolumesAreReplacedOneAfterTheOther(Shape shape) throws Exception {
+    void volumesAreReplacedAndPodsEvictedAsSoonAsAllAreReady(Shape shape) throws Exception {
         found(shape);
         compact(pods.all());
+        pods.awaitStatus(0, "can-stop", "1", "--new-volume");
+
         for (int pod : pods.all()) {
-            pods.awaitStatus(0, "can-stop", pods.id(pod), "--new-volume");
             pods.stop(pod);
             pods.replaceVolume(pod);
             pods.start(pod);
+            if (pod == 1) {
+                // The new pod must go on waiting after a restart.
+                pods.stop(pod);
+                pods.start(pod);
+            }
+            pods.all().forEach(pods::awaitReady);
         }
+        pods.stop(0);
+        pods.write(1);
+        pods.start(0);
+
         pods.assertNothingLost(2);
         pods.awaitCopies();
         pods.awaitStatus(0, "status");

@@ -49,6 +49,18 @@ final class PlacementBugs {
                     "if (heap.isFull()) {",
                     "if (heap.isFull() && ended) {"),
             new Mutant(
+                    "source and target both vote",
+                    "ZONES_ARE_DISPENSABLE",
+                    "internal/membership/ChangeMembersTask.java",
+                    "if (yielding != RawNode.NONE) {",
+                    "if (yielding < RawNode.NONE) {"),
+            new Mutant(
+                    "a new host is ready while copies are missing",
+                    "MAINTENANCE_KEEPS_MAJORITY",
+                    "internal/membership/NativeMembership.java",
+                    "directory.setAwaitsCopies(host && !learner);",
+                    ""),
+            new Mutant(
                     "zones do not count",
                     "ZONES_ARE_DISPENSABLE",
                     "internal/hosts/planner/Loads.java",

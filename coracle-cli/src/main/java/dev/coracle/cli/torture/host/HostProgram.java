@@ -9,6 +9,7 @@ import dev.coracle.GroupType;
 import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
 import dev.coracle.examples.bank.BankHost;
 import dev.coracle.examples.demo.Web.Answer;
@@ -138,10 +139,14 @@ public final class HostProgram {
     }
 
     /**
-     * A hash of each shard of the map, read linearizably: from this host's replica, unless replicas move. It fails unless each group
+     * A hash of each shard of the map, read linearizably: from this host's replica, unless replicas move. It fails unless this host is ready, and each group
      * has all its voters, and no others than the present hosts.
      */
     private Answer digest() {
+        RaftStatus own = host.memberStatus().join();
+        if (!own.isReady()) {
+            return new Answer(503, own.activity().unreadyReason());
+        }
         PlacementStatus places = host.placement().join();
         List<Long> hosts = places.hosts().stream().map(PlacementStatus.Host::id).toList();
         if (hosts.size() != founders.size()

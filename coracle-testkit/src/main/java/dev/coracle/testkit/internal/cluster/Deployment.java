@@ -2,6 +2,8 @@ package dev.coracle.testkit.internal.cluster;
 
 import dev.coracle.Codec;
 import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
@@ -83,6 +85,18 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
 
     /** Asks the member on the host {@code asked} to remove another. Returns null if none runs there. */
     public abstract @Nullable CompletableFuture<?> remove(int asked, long id);
+
+    /** Asks for what a host's probes see. Returns null if it has not finished starting. */
+    public @Nullable CompletableFuture<RaftStatus> status(int host) {
+        Raft<?, ?, ?> raft = member(host);
+        return raft == null
+                ? null
+                : calls().make(
+                                processes.process(host),
+                                "Raft.statusAsync/0",
+                                Timing.REQUEST_TIMEOUT,
+                                raft::statusAsync);
+    }
 
     /** Returns the directory of the segments that the processes sync. */
     public abstract Path logDirectory();

@@ -6,6 +6,7 @@ import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.RaftStatus;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
@@ -262,6 +263,12 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     public @Nullable RaftNode node(int host) {
         RaftHostProcess process = running.get(host);
         return process == null ? null : process.root();
+    }
+
+    @Override
+    public @Nullable CompletableFuture<RaftStatus> status(int host) {
+        RaftHost started = host(host);
+        return started == null ? null : call(host, "RaftHost.memberStatus/0", started::memberStatus);
     }
 
     @Override

@@ -95,6 +95,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private final Set<Long> lostVote = new HashSet<>();
     private Runnable atHandover = () -> {};
     private Consumer<List<Long>> atLostVote = remaining -> {};
+    private Consumer<List<Long>> atVoters = voters -> {};
 
     RaftGroup(Processes processes, CallTracker calls, ViolationSink violations, Codec<C> commands, Codec<R> results) {
         this.processes = processes;
@@ -337,6 +338,11 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         atLostVote = action;
     }
 
+    /** Sets what is told the voters whenever a member applies a configuration. */
+    public void setAtVoters(Consumer<List<Long>> action) {
+        atVoters = action;
+    }
+
     /** Returns the members that became voters, and that no member has seen lose their votes. */
     public List<Long> unremovedVoters() {
         return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();
@@ -344,6 +350,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
 
     private void onVoters(List<Long> before, List<Long> now) {
         everVoted.addAll(now);
+        atVoters.accept(now);
         if (lostVote.addAll(before.stream().filter(id -> !now.contains(id)).toList())) {
             atLostVote.accept(now);
         }

@@ -56,6 +56,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
 
     private final long seed;
     private final boolean triesStaleName;
+    private final boolean rollsOut;
     private final Supplier<? extends Workload<C, R, S>> workloads;
     private final Plan plan;
     private final SplittableRandom random;
@@ -164,6 +165,9 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                 !settings.leases());
         nemesis.setDeclareGroups(this::declareLater);
         moves = trial == null ? null : trial.on(cluster, operator, steps, nemesis::isInTrial);
+        rollsOut = places
+                ? seed % 3 == 0 && options.faults().contains(Fault.EMPTY_DISK)
+                : Rollout.isPartOf(seed, options.faults());
         triesStaleName = !places && options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         sendsHarmfulRequest = !places && options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
     }
@@ -256,6 +260,11 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         SplittableRandom last = new SplittableRandom(~seed);
         if (moves != null) {
             moves.loseZone();
+            if (rollsOut) {
+                moves.rollOut();
+            }
+        } else if (rollsOut) {
+            new Rollout(cluster, steps, last).run();
         } else if (last.nextInt(3) == 0) {
             new HostScenarios(cluster, operator, shared.gateways()::type, last).run();
         } else if (last.nextInt(3) == 0) {

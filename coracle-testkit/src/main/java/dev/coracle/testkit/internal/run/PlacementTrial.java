@@ -6,6 +6,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
+import dev.coracle.raft.ConfState;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.base.Timing;
@@ -160,6 +161,7 @@ final class PlacementTrial {
             wasShort = operator.voters().size() < USUAL_REPLICAS;
             cluster.setAtLostVote(voters -> wasShort |= voters.size() < USUAL_REPLICAS);
             for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+                group.setAtVoters(voters -> checkZones(group, voters));
                 group.setAtLostVote(voters -> {
                     if (over
                             && ++movesAfterFaults
@@ -179,6 +181,15 @@ final class PlacementTrial {
             actLater();
             if (tenants != null) {
                 tenants.actLater();
+            }
+        }
+
+        /** However four voters are spread over three zones, they need one of them for a majority. */
+        private void checkZones(HostedGroup<?, ?> group, List<Long> voters) {
+            if (zones == 3 && !group.name().equals(changing) && voters.size() > USUAL_REPLICAS) {
+                processes.violated(
+                        Invariant.ZONES_ARE_DISPENSABLE,
+                        group.name() + " has the voters " + voters + " in three zones: " + cluster);
             }
         }
 
@@ -427,7 +438,37 @@ final class PlacementTrial {
             }
         }
 
-        /** Cuts the power of a zone, and requires a new leader for each group with three replicas. */
+        /** Runs a {@link Rollout}, in half of the runs while the moves are paused. */
+        void rollOut() {
+            if (random.nextBoolean()) {
+                processes.runUntilDone(call("pauseMoves/0", HostClient::pauseMoves), CALL_LIMIT);
+            }
+            // The replicas move anew, which says nothing about whether they settle.
+            movesAfterFaults = 0;
+            new Rollout(cluster, steps, random).run();
+        }
+
+        /** Moves a replica between two of some hosts, if one can, and returns at one of the changes of its group's configuration. */
+        private void beginMoveWithin(List<Integer> zone) {
+            HostedGroup<?, ?> group = cluster.hostedGroups()
+                    .get(random.nextInt(cluster.hostedGroups().size()));
+            List<Integer> sources = group.among(zone);
+            List<Integer> targets =
+                    zone.stream().filter(host -> !sources.contains(host)).toList();
+            if (sources.isEmpty() || targets.isEmpty()) {
+                return;
+            }
+            var unused = call(
+                    "move/3",
+                    client -> client.move(group.name(), cluster.id(sources.get(0)), cluster.id(targets.get(0))));
+            for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
+                ConfState before = MajorityWatch.newestView(group).configuration();
+                processes.runUntil(
+                        () -> !MajorityWatch.newestView(group).configuration().equals(before), STILL_TIME);
+            }
+        }
+
+        /** Cuts the power of a zone during a move, and requires a new leader for each group with three replicas. */
         void loseZone() {
             List<Integer> voters = operator.voters();
             if (zones != 3
@@ -438,7 +479,12 @@ final class PlacementTrial {
                             < zones) {
                 return;
             }
-            cutPower(zoneOf(random.nextInt(zones)));
+            String zone = zoneOf(random.nextInt(zones));
+            beginMoveWithin(
+                    voters.stream().filter(host -> zoneOf(host).equals(zone)).toList());
+            cutPower(zone);
+            // A leader without a majority steps down meanwhile.
+            processes.run(STILL_TIME);
             for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
                 if (Objects.equals(replicaCounts.get(group.name().split("/", -1)[0]), USUAL_REPLICAS)) {
                     RunSteps.require(

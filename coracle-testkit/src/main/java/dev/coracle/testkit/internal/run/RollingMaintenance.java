@@ -6,8 +6,6 @@ import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import dev.coracle.StopCheck;
-import dev.coracle.node.NodeView;
-import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.Timing;
@@ -18,7 +16,6 @@ import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +24,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
 
 /**
  * Restarts hosts or replaces their volumes one after the other, as the manual says. Unlike the {@link Operator}, it decides only
@@ -69,7 +65,7 @@ final class RollingMaintenance {
             return;
         }
         for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
-            working.put(group, newestView(group).commit());
+            working.put(group, MajorityWatch.newestView(group).commit());
         }
         boolean besideStoppedGroup = random.nextBoolean();
         if (besideStoppedGroup) {
@@ -128,7 +124,7 @@ final class RollingMaintenance {
             return answer.filter(check -> newVolume ? check.allowsNewVolume() : check.allowsRestart())
                     .isPresent();
         });
-        working.forEach((group, commit) -> requireMajority(group, commit, host));
+        working.forEach((group, commit) -> MajorityWatch.requireWithout(host, group, commit));
         processes.note("host " + host + (newVolume ? ": gets a new volume" : ": is restarted"));
         processes.crash(host);
         maintained.add(host);
@@ -180,31 +176,5 @@ final class RollingMaintenance {
         return processes.runUntilDone(call, Timing.RECOVERY_LIMIT) && !call.isCompletedExceptionally()
                 ? Optional.of(call.join())
                 : Optional.empty();
-    }
-
-    private NodeView newestView(HostedGroup<?, ?> group) {
-        return IntStream.range(0, processes.hosts())
-                .mapToObj(group::node)
-                .filter(Objects::nonNull)
-                .map(RaftNode::view)
-                .max(Comparator.comparingLong(NodeView::commit))
-                .orElseThrow();
-    }
-
-    private void requireMajority(HostedGroup<?, ?> group, long commit, int stopping) {
-        List<Long> voters = newestView(group).configuration().voters();
-        long others = IntStream.range(0, processes.hosts())
-                .filter(host -> host != stopping)
-                .mapToObj(group::node)
-                .filter(node -> node != null
-                        && !node.hasStopped()
-                        && voters.contains(node.id())
-                        && node.view().commit() >= commit)
-                .count();
-        RunSteps.require(
-                Invariant.MAINTENANCE_KEEPS_MAJORITY,
-                others > voters.size() / 2,
-                "host " + stopping + " may stop, which leaves " + group.name() + " " + others + " of " + voters + ": "
-                        + group);
     }
 }

@@ -191,6 +191,8 @@ public final class StoreRun implements SeedRun {
         }
         if (smallHeaps != null) {
             smallHeaps.fillAndEmpty(operator);
+        } else if (losses == 0 && Rollout.isPartOf(seed, faults)) {
+            new Rollout(cluster, steps, new SplittableRandom(seed)).run();
         }
         if (random.nextInt(3) == 0) {
             new StallTrial(stores, operator, smallHeaps != null, random.split()).run(faults);

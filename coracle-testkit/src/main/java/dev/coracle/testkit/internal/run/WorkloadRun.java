@@ -51,6 +51,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
 
     private final long seed;
     private final boolean triesStaleName;
+    private final boolean rollsOut;
     private final int actions;
     private final Cluster<Numbered<C>, Numbered<R>> cluster;
     private final Processes processes;
@@ -141,6 +142,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
                 others,
                 releases,
                 !settings.leases());
+        rollsOut = Rollout.isPartOf(seed, options.faults());
         triesStaleName = options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         harmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(3) == 0
                 ? new HarmfulRequest<>(
@@ -205,6 +207,9 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         }
         cluster.diskMachines().ifPresent(machines -> new FinalCheckpoints(cluster, machines, steps).run());
         steps.compareStates();
+        if (rollsOut) {
+            new Rollout(cluster, steps, new SplittableRandom(seed)).run();
+        }
         new MemberScenarios(cluster, operator, new SplittableRandom(~seed)).run();
         while (!canBeReadEverywhere()) {
             RunSteps.require(

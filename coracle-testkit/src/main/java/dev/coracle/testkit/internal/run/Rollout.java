@@ -1,0 +1,132 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.RaftStatus;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Deployment;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RaftGroup;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Evicts pods or replaces their volumes as Kubernetes does: each as soon as all pods are ready, and without any other question.
+ * What the simulation knows serves to check each step.
+ */
+final class Rollout {
+
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(15);
+    private static final int STEPS = 3;
+
+    private final Deployment<?, ?> cluster;
+    private final Processes processes;
+    private final RunSteps steps;
+    private final Operator operator;
+    private final SplittableRandom random;
+
+    /** The groups that must keep their majority, each with its commit index at the beginning. */
+    private final Map<RaftGroup<?, ?>, Long> groups = new LinkedHashMap<>();
+
+    Rollout(Deployment<?, ?> cluster, RunSteps steps, SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.steps = steps;
+        this.operator = steps.operator();
+        this.random = random;
+    }
+
+    /** Whether a seed should end with a rollout. */
+    static boolean isPartOf(long seed, Set<Fault> allowed) {
+        return seed % 7 == 6 && allowed.contains(Fault.EMPTY_DISK);
+    }
+
+    /** Lets the cluster become healthy before and after. */
+    void run() {
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        List<Integer> pods = operator.voters();
+        List<RaftGroup<?, ?>> all = new ArrayList<>(cluster.hostedGroups());
+        all.add(cluster);
+        // A damaged file or a command that throws would stop a replica after its restart, which no probe can foresee.
+        if (pods.size() < 3
+                || !pods.stream().allMatch(operator::hasIntactDisk)
+                || all.stream().anyMatch(group -> !group.skips().isEmpty())) {
+            return;
+        }
+        all.forEach(group -> groups.put(group, MajorityWatch.newestView(group).commit()));
+        int first = random.nextInt(pods.size());
+        for (int step = 0; step < STEPS; step++) {
+            awaitReady(pods);
+            restart(pods.get((first + step) % pods.size()), random.nextInt(3) > 0);
+        }
+        awaitReady(pods);
+        pods.forEach(pod -> processes.host(pod).stallGroup(null));
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+    }
+
+    private void restart(int pod, boolean newVolume) {
+
+        processes.note("all pods are ready; host " + pod + (newVolume ? " gets a new volume" : " is evicted"));
+        long id = cluster.id(pod);
+        List<HostedGroup<?, ?>> hosted = cluster.hostedGroups().stream()
+                .filter(group -> group.member(pod) != null)
+                .toList();
+        processes.crash(pod);
+        if (newVolume) {
+            operator.onDiskLost(pod, id);
+            processes.host(pod).replaceDisk();
+            operator.rejoinAtOnce(pod, false);
+        }
+
+        if (!hosted.isEmpty() && (newVolume || random.nextBoolean())) {
+            // This stands for a large state.
+            processes
+                    .host(pod)
+                    .stallGroup(hosted.get(random.nextInt(hosted.size())).name());
+            processes.after(Timing.REQUEST_TIMEOUT, () -> processes.host(pod).stallGroup(null));
+        }
+        operator.start(pod);
+        if (random.nextBoolean()) {
+            processes.run(Duration.ofNanos(random.nextLong(4 * Timing.ELECTION_NANOS)));
+            processes.ifUp(pod, () -> processes.crash(pod));
+        }
+    }
+
+    private void awaitReady(List<Integer> pods) {
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        for (String reason = probe(pods); !reason.isEmpty(); reason = probe(pods)) {
+            if (processes.time().compareTo(end) >= 0) {
+                throw new Violation(Invariant.MAINTENANCE_ENDS, reason + ": " + cluster, null);
+            }
+            processes.run(PROBE_INTERVAL);
+            pods.stream().filter(pod -> !processes.isUp(pod)).forEach(operator::start);
+        }
+        // Any of them may be the next.
+        pods.forEach(pod -> groups.forEach((group, commit) -> MajorityWatch.requireWithout(pod, group, commit)));
+    }
+
+    /** Returns why a pod is not ready, or the empty string if all are. */
+    private String probe(List<Integer> pods) {
+        for (int pod : pods) {
+            CompletableFuture<RaftStatus> status = cluster.status(pod);
+            if (status == null
+                    || !processes.runUntilDone(status, Timing.RECOVERY_LIMIT)
+                    || status.isCompletedExceptionally()) {
+                return "host " + pod + " answers no probe";
+            } else if (!status.join().isReady()) {
+                return "host " + pod + " is not ready: "
+                        + status.join().activity().unreadyReason();
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,254 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.Member;
+import dev.coracle.RaftStatus;
+import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.internal.application.RegisterMachine;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.wal.WalOptions;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Simulated hosts lose volumes, zones and their room, each at a chosen moment. */
+@Tag("slow")
+class HostReplacementTest {
+
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration STEP = Duration.ofMillis(20);
+
+    /** Longer than a start waits for a group without progress. */
+    private static final Duration BEYOND_PATIENCE = Timing.REQUEST_TIMEOUT.multipliedBy(7);
+
+    private static final GroupType<String, String, RegisterMachine> TYPE =
+            GroupType.of("registers", name -> new RegisterMachine(), Codec.utf8(), Codec.utf8());
+
+    private final Processes processes = new Processes(1);
+    private final HostCluster cluster = new HostCluster(
+            processes,
+            (host, builder) -> builder.segmentBytes(16_384)
+                    .heartbeatTicks(3)
+                    .type(TYPE.replicas(this.replicas))
+                    .zone("zone-" + processes.numberOf(host) % 3));
+    private int replicas = 3;
+    private HostClient client;
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void found(int hosts, int shards) {
+        HostCluster.groupNames("carts", shards).forEach(name -> cluster.newGroup(name, Codec.utf8(), Codec.utf8()));
+        cluster.declare("carts", shards, host -> TYPE.replicas(replicas));
+        IntStream.range(0, hosts).forEach(host -> processes.addHost());
+        all().forEach(host -> cluster.startFirst(host, hosts));
+        until(() -> all().allMatch(this::isReady));
+        client = HostClient.builder()
+                .addresses(processes.addresses())
+                .open(processes.bootClient().world());
+        until(() -> client.placement().join().isSettled());
+        assertAllServe();
+    }
+
+    private IntStream all() {
+        return IntStream.range(0, processes.hosts());
+    }
+
+    private void until(BooleanSupplier condition) {
+        Duration end = processes.time().plus(LIMIT);
+        while (!condition.getAsBoolean()) {
+            assertThat(processes.time()).as(cluster::toString).isLessThan(end);
+            processes.run(STEP);
+        }
+    }
+
+    private RaftStatus status(int host) {
+        return cluster.host(host).memberStatus().join();
+    }
+
+    private boolean isReady(int host) {
+        return cluster.host(host) != null && status(host).isReady();
+    }
+
+    private void join(int host) {
+        cluster.startJoining(host, all().filter(other -> other != host).boxed().toList(), 0);
+    }
+
+    private void loseVolume(int host) {
+        processes.crash(host);
+        processes.host(host).replaceDisk();
+    }
+
+    private void fillDisk(int host) {
+        SimDisk disk = processes.host(host).disk();
+        disk.setCapacity(disk.usedBytes() + WalOptions.DEFAULTS.lowSpaceBytes() / 2);
+    }
+
+    private void assertAllServe() {
+        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+            until(() -> {
+                CompletableFuture<String> write =
+                        client.client(group.name(), TYPE).propose("add items 1");
+                return processes.runUntilDone(write, LIMIT) && !write.isCompletedExceptionally();
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, false", "5, false", "3, true", "5, true"})
+    void eachVolumeMayBeReplacedAsSoonAsAllHostsAreReady(int hosts, boolean paused) {
+        found(hosts, 4);
+        if (paused) {
+            client.pauseMoves().join();
+        }
+
+        for (int host = 0; host < 3; host++) {
+            loseVolume(host);
+            join(host);
+            until(() -> all().allMatch(this::isReady));
+            List<Long> ids = all().mapToObj(cluster::id).toList();
+            all().forEach(each -> assertThat(cluster.host(each).status().groups())
+                    .filteredOn(group -> group.leader() == cluster.id(each))
+                    .allSatisfy(group -> assertThat(group.voters()).hasSize(3).isSubsetOf(ids)));
+        }
+
+        assertAllServe();
+    }
+
+    @Test
+    void whileTheCopiesDoNotFitOnlyTheNewHostIsUnreadyAlsoAfterRestarts() {
+        found(3, 1);
+        loseVolume(2);
+        fillDisk(2);
+        join(2);
+        until(() -> cluster.host(2) != null);
+
+        all().forEach(processes::crash);
+        all().forEach(this::join);
+        processes.run(BEYOND_PATIENCE);
+
+        assertThat(all().filter(this::isReady)).containsExactly(0, 1);
+        assertThat(status(2).activity().unreadyReason()).contains("carts/0", "must first replace a lost one", "disk");
+        processes.host(2).disk().setCapacity(Long.MAX_VALUE);
+        until(() -> isReady(2));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJoinerWaitsIfAGroupNeedsTheFormerHost(boolean volumeReturns) {
+        replicas = 2;
+        found(3, 1);
+        int host = cluster.group("carts/0").leader();
+        long id = cluster.id(host);
+        SimDisk volume = processes.host(host).disk();
+        loseVolume(host);
+        join(host);
+
+        processes.run(Duration.ofSeconds(3));
+
+        assertThat(cluster.isStarting(host)).isTrue();
+        assertThat(client.members().join()).extracting(Member::id).containsExactly(1L, 2L, 3L);
+        assertThat(status(cluster.leader()).warnings())
+                .anyMatch(text -> text.contains("carts/0") && text.contains("remove --lost " + id));
+        if (volumeReturns) {
+            processes.crash(host);
+            processes.host(host).replaceDisk(volume);
+            join(host);
+            assertAllServe();
+        } else {
+            client.removeLost(id).join();
+        }
+        until(() -> isReady(host));
+    }
+
+    @Test
+    void theLeaderRemovesAReplacedHostWithoutTheJoiner() {
+        found(3, 1);
+        processes.crash(2);
+        int joiner = processes.addHost();
+        fillDisk(joiner);
+        cluster.startJoining(joiner, List.of(0, 1), 3);
+        until(() -> cluster.host(joiner) != null);
+
+        processes.kill(joiner);
+        processes.host(joiner).disk().setCapacity(Long.MAX_VALUE);
+        join(joiner);
+
+        until(() -> cluster.members(0).size() == 3);
+    }
+
+    @Test
+    void hostsWhoseGroupsServeAreReadyWithoutAMajorityOfTheHosts() {
+        found(4, 2);
+        processes.crash(0);
+        processes.crash(3);
+        processes.crash(1);
+        until(() -> !isReady(2));
+
+        join(1);
+
+        until(() -> isReady(1) && isReady(2));
+        assertThat(status(2).leader()).isZero();
+        assertThat(status(2).warnings()).anyMatch(text -> text.contains("until a majority of the hosts runs"));
+        assertAllServe();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aZoneMayFailAtTheMomentWhenTheTargetOfAMoveGetsItsVote(boolean sourceLeads) {
+        found(6, 1);
+        HostedGroup<?, ?> group = cluster.group("carts/0");
+        int source = all().filter(host -> group.member(host) != null && (host == group.leader()) == sourceLeads)
+                .findFirst()
+                .orElseThrow();
+        int target = (source + 3) % 6;
+        var unused = client.move(group.name(), cluster.id(source), cluster.id(target));
+        assertThat(processes.runUntil(() -> group.unremovedVoters().contains(group.id(target)), LIMIT))
+                .isTrue();
+        assertThat(group.leader()).isNotEqualTo(source);
+
+        processes.crash(source);
+        processes.crash(target);
+
+        assertAllServe();
+    }
+
+    @Test
+    void groupsAreDeletedAndHostsJoinWhileTheDisksRefuseCommands() {
+        found(3, 2);
+        cluster.setAtCreatedGroup((host, replica, machine) -> {});
+        cluster.host(0).create("old", TYPE.replicas(replicas)).join();
+        all().forEach(this::fillDisk);
+        processes.run(Duration.ofSeconds(2));
+        assertThatThrownBy(() ->
+                        client.client("carts/0", TYPE).propose("add items 1").join())
+                .hasMessageContaining("no room");
+
+        client.delete("old").join();
+        for (int i = 0; i < 3; i++) {
+            join(processes.addHost());
+        }
+
+        until(() -> all().allMatch(this::isReady));
+        assertAllServe();
+        assertThat(cluster.host(0).groups()).doesNotContainKey("old");
+    }
+}
