@@ -39,7 +39,7 @@ public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** The timeout of the first call, which includes starting the transport. */
-    private static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
+    static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
     private static final MemberList NO_MEMBERS =

@@ -368,10 +368,14 @@ public final class OperatorCalls {
         return run(timeout, () -> cluster.ask(address));
     }
 
-    /** Searches twice if a known cluster times out: one lost or slow reply should not fail the request. */
+    /**
+     * Searches twice after a timeout: one lost or slow reply should not fail the request. A first contact, which is slow in a throttled
+     * process, is repeated only if the request has time for two, so that its failure still names the addresses.
+     */
     CompletableFuture<MembersReply> find() {
+        boolean hasTime = timeout.compareTo(ClusterBinding.FIRST_CALL_TIMEOUT.multipliedBy(3)) >= 0;
         return search().exceptionallyCompose(
-                        error -> cluster.id() != 0 && failedWith(CallException.Kind.DEADLINE, error)
+                        error -> (cluster.id() != 0 || hasTime) && failedWith(CallException.Kind.DEADLINE, error)
                                 ? search()
                                 : CompletableFuture.failedFuture(error));
     }
