@@ -53,7 +53,7 @@ spec:
                   set -euo pipefail
                   umask 077
                   cd "$FOLDER"
-                  coracle cluster backup - --at "$MEMBERS" | gzip >unfinished
+                  coracle cluster backup - --at "$MEMBERS" --timeout 60s | gzip >unfinished
                   sync unfinished
                   mv unfinished "$(date -u +%Y%m%dT%H%M%SZ).backup.gz"
                   sync .
