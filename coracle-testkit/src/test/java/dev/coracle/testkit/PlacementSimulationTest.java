@@ -2,8 +2,12 @@ package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.PlacementStatus;
+import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,5 +50,18 @@ class PlacementSimulationTest {
             }
         }
         assertThat(calls).containsAll(CALLS);
+    }
+
+    @Test
+    void thePlacementDoesNotWaitLongForAMajority() {
+        try (SimulatedHosts hosts =
+                new SimulatedHosts(1, 3, host -> host.requestTimeout(Duration.ofMinutes(1))).store()) {
+            List.of(0, 1, 2).forEach(hosts::start);
+            hosts.run(Duration.ofSeconds(1));
+            List.of(1, 2).forEach(hosts::crash);
+            CompletableFuture<PlacementStatus> status = hosts.host(0).placement();
+            assertThat(hosts.runUntil(status::isDone, Duration.ofSeconds(3))).isTrue();
+            assertThat(status.join().obstacles().get(0)).contains("no majority");
+        }
     }
 }

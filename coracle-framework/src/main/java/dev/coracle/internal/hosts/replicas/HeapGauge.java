@@ -3,6 +3,8 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.World;
 import dev.coracle.internal.hosts.planner.Rooms;
 import dev.coracle.node.Clock;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** Tells how full a host's heap is. It forces a collection only if garbage would otherwise decide about a replica. Thread-safe. */
 public final class HeapGauge {
@@ -12,14 +14,21 @@ public final class HeapGauge {
     /** The planner's requests cost at most one part in so many of the time. */
     private static final int REST_FACTOR = 1_000;
 
+    /** The same while replicas are being dropped. */
+    private static final int SHORT_REST_FACTOR = 50;
+
+    private static final List<Integer> RELEASE_SECONDS = List.of(3, 12, 36);
+
     private final World.Threads threads;
     private final Clock clock;
     private volatile long restUntilNanos;
+    private volatile long shortRestUntilNanos;
 
     public HeapGauge(World.Threads threads, Clock clock) {
         this.threads = threads;
         this.clock = clock;
         restUntilNanos = clock.nanoTime();
+        shortRestUntilNanos = restUntilNanos;
     }
 
     /** 0 if it is not known, like the next two. */
@@ -55,13 +64,31 @@ public final class HeapGauge {
         long startNanos = clock.nanoTime();
         if (startNanos - restUntilNanos >= 0) {
             threads.collectGarbage();
-            restUntilNanos = startNanos + REST_FACTOR * (clock.nanoTime() - startNanos);
+            long tookNanos = clock.nanoTime() - startNanos;
+            restUntilNanos = startNanos + REST_FACTOR * tookNanos;
+            shortRestUntilNanos = startNanos + SHORT_REST_FACTOR * tookNanos;
         }
     }
 
     /** A replica's state has become garbage, so the next {@link #refresh} is worth its cost. */
     void onRelease() {
-        restUntilNanos = clock.nanoTime();
+        restUntilNanos = shortRestUntilNanos;
+    }
+
+    /**
+     * Frees the state of a replica that was given up. An idle host would otherwise seem full for long, and take no other. Timers and
+     * closing connections refer to the replica for some seconds, so this tries a few times.
+     */
+    void afterGivingUp(World.Worker worker) {
+        for (int seconds : RELEASE_SECONDS) {
+            worker.schedule(
+                    () -> {
+                        if (seemsFull()) {
+                            threads.collectGarbage();
+                        }
+                    },
+                    TimeUnit.SECONDS.toNanos(seconds));
+        }
     }
 
     private boolean exceeds(long bytes, int percent) {

@@ -233,6 +233,7 @@ public final class ReplicaSlot {
         if (state instanceof SlotState.Started last && last.started().equals(replica)) {
             state = new SlotState.GivenUp(last.placed(), reason);
         }
+        factory.heap().afterGivingUp(worker);
     }
 
     /** Completes with the replica that runs now, or else with the next that starts. */
