@@ -7,7 +7,10 @@ import dev.coracle.StopCheck;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -41,13 +44,13 @@ final class CanStopCommand extends ClusterOperations.Operation {
     @Override
     int run(ClusterClient client, PrintWriter out) {
         long beganNanos = System.nanoTime();
-        RunningCluster.member(client, id);
-        StopCheck check = RunningCluster.await(client.canStop(id));
-        while (!refusals(check).isEmpty()
-                && patience.compareTo(Duration.ofNanos(System.nanoTime() - beganNanos)) > 0
-                && pause()) {
-            check = RunningCluster.await(client.canStop(id));
-        }
+        BooleanSupplier again =
+                () -> patience.compareTo(Duration.ofNanos(System.nanoTime() - beganNanos)) > 0 && pause();
+        RunningCluster.member(ask(client::members, again), id);
+        StopCheck check;
+        do {
+            check = ask(() -> client.canStop(id), again);
+        } while (!refusals(check).isEmpty() && again.getAsBoolean());
         List<String> refusals = refusals(check);
         if (json) {
             ObjectNode object = new ObjectMapper().createObjectNode().put("canStop", refusals.isEmpty());
@@ -61,6 +64,19 @@ final class CanStopCommand extends ClusterOperations.Operation {
             print(check.remarks(), "note: ", out);
         }
         return refusals.isEmpty() ? 0 : 1;
+    }
+
+    /** Repeats a request that fails, as it may while members restart. */
+    static <T> T ask(Supplier<CompletableFuture<T>> request, BooleanSupplier again) {
+        while (true) {
+            try {
+                return RunningCluster.await(request.get());
+            } catch (CommandFailedException e) {
+                if (!again.getAsBoolean()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private List<String> refusals(StopCheck check) {

@@ -84,7 +84,10 @@ final class RunningCluster {
 
     /** A member by its id. */
     static Member member(ClusterClient cluster, long id) {
-        List<Member> members = await(cluster.members());
+        return member(await(cluster.members()), id);
+    }
+
+    static Member member(List<Member> members, long id) {
         return members.stream()
                 .filter(member -> member.id() == id)
                 .findFirst()
