@@ -304,6 +304,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> kind(ClusterKind value) {
         settings.kind = Objects.requireNonNull(value, "kind").toString();
+        settings.storeOverrides = settings.storeOverrides.with("kind");
         return this;
     }
 
@@ -459,6 +460,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     public RaftBuilder<C, R, S> maxEntryBytes(int value) {
         settings.require(value > 0 && value <= 8 << 20, "maxEntryBytes", value, "must be from 1 to " + (8 << 20));
         settings.maxEntryBytes = value;
+        settings.storeOverrides = settings.storeOverrides.with("maxEntryBytes");
         return this;
     }
 
@@ -528,6 +530,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> commandCheck(Consumer<? super C> value) {
         settings.commandCheck = Objects.requireNonNull(value, "commandCheck");
+        settings.storeOverrides = settings.storeOverrides.with("commandCheck");
         return this;
     }
 
@@ -620,6 +623,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> callbackExecutor(Executor value) {
         settings.callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
+        settings.storeOverrides = settings.storeOverrides.with("callbackExecutor");
         return this;
     }
 

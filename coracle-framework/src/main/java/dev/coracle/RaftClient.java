@@ -14,7 +14,9 @@ import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.settings.Needs;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.StoreOverrides;
 import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.settings.UnusedSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.version.VersionGate;
@@ -71,6 +73,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
         private ToIntFunction<? super C> commandVersion = command -> 0;
+        private StoreOverrides storeOverrides = StoreOverrides.NONE;
 
         private Builder(Codec<C> commands, Codec<R> results) {
             this.commands = Objects.requireNonNull(commands, "commands");
@@ -107,6 +110,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * A store may also be a group of hosts. */
         public Builder<C, R> kind(ClusterKind value) {
             kind = Objects.requireNonNull(value, "kind");
+            storeOverrides = storeOverrides.with("kind");
             return this;
         }
 
@@ -121,6 +125,11 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             require(value.compareTo(Duration.ZERO) > 0, "requestTimeout", value, "must be greater than 0");
             requestTimeout = value;
             return this;
+        }
+
+        /** That time, for a library such as the store, which gives each request a time of its own. */
+        public Duration requestTimeout() {
+            return requestTimeout;
         }
 
         /**
@@ -139,6 +148,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
         public Builder<C, R> callbackExecutor(Executor value) {
             callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
+            storeOverrides = storeOverrides.with("callbackExecutor");
             return this;
         }
 
@@ -157,6 +167,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public Builder<C, R> maxEntryBytes(int value) {
             require(value > 0, "maxEntryBytes", value, "must be greater than 0");
             maxEntryBytes = value;
+            storeOverrides = storeOverrides.with("maxEntryBytes");
             return this;
         }
 
@@ -200,6 +211,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         /** Opens the client in a world of somebody else's making, a simulated one for example. */
         public RaftClient<C, R> open(World world) {
             require(!addresses.isEmpty(), "addresses", "none", "must be given: that of one member at least");
+            if (kind.equals(ClusterKind.STORE)) {
+                UnusedSettings.log(storeOverrides.warnings());
+            }
             return new RaftClient<>(this, world);
         }
     }

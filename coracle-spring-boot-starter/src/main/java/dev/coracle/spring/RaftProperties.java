@@ -186,7 +186,9 @@ record RaftProperties(
         set(acceptCodecShape, builder::acceptCodecShape);
         set(skipEntry, entries -> entries.forEach(builder::skipEntry));
         set(clusterName, builder::clusterName);
-        set(applicationName, name -> builder.kind(kind(name, group)));
+        if (group != Group.STORE) {
+            set(applicationName, name -> builder.kind(kind(name, group)));
+        }
         set(dialect, builder::dialect);
         set(priority, builder::priority);
         set(requestTimeout, builder::requestTimeout);
@@ -215,7 +217,9 @@ record RaftProperties(
             throw new IllegalArgumentException(
                     group.nameOf(Client.ADDRESSES) + ": give the address of at least one member");
         }
-        set(applicationName, name -> builder.kind(kind(name, group)));
+        if (group != Group.STORE) {
+            set(applicationName, name -> builder.kind(kind(name, group)));
+        }
         Integer entryBytes = maxEntryBytes == null ? null : toInt(group.nameOf("maxEntryBytes"), maxEntryBytes);
         try {
             builder.addresses(clientAddresses());

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Locks, semaphores, elections, maps and counters that the processes of an application share. Three or five processes with disks {@link
@@ -156,6 +157,10 @@ public interface Store extends AutoCloseable {
             RaftClient.Builder<Request, Reply> builder =
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
+            if (!builder.requestTimeout().equals(requestTimeout)) {
+                LoggerFactory.getLogger(Store.class)
+                        .warn("requestTimeout has no effect on the store's calls: set it on Store.builder()");
+            }
             RequestObserver observer = builder.requestObserver().orElse(null);
             if (observer != null) {
                 builder.requestObserver(TracedCall.REQUESTS);

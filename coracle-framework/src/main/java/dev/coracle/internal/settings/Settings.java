@@ -193,6 +193,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public @Nullable ChannelCredentials channelCredentials;
 
     public boolean certificateRoles;
+    public StoreOverrides storeOverrides = StoreOverrides.NONE;
 
     public Settings(S machine, Codec<C> commands, Codec<R> results) {
         this(commands, results);

@@ -61,6 +61,9 @@ public final class UnusedSettings {
         if (member.kind.equals(Kinds.STORE) && member.maxEffectBytes != 0) {
             found.add(warning(member, "maxEffectBytes", "a store's commands have no effects"));
         }
+        if (member.kind.equals(Kinds.STORE)) {
+            found.addAll(member.storeOverrides.warnings());
+        }
         return found;
     }
 
