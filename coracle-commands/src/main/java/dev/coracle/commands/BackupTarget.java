@@ -89,7 +89,8 @@ final class BackupTarget {
         try (out) {
             source.writeTo(out);
         } catch (IOException e) {
-            throw new IOException(name + " has got no complete backup: " + e.getMessage(), e);
+            throw new IOException(
+                    name + " has got no complete backup: " + out.failureOr(e).getMessage(), e);
         }
         Work.note(command, name + ": " + out.writtenBytes() + " bytes");
     }
@@ -132,7 +133,7 @@ final class BackupTarget {
                 return;
             } catch (IOException e) {
                 if (!out.isIntactAndNotEmpty() || Phrase.GROUP_DOWN.begins(e.getMessage()) || attempt == attempts) {
-                    throw e;
+                    throw out.failureOr(e);
                 }
                 Work.note(command, "the backup begins again: " + e.getMessage());
             }

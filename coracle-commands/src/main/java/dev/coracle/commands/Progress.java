@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A stream that tells now and then how much has gone through it. */
 final class Progress extends FilterOutputStream {
@@ -13,7 +14,7 @@ final class Progress extends FilterOutputStream {
 
     private final PrintWriter listener;
     private long written;
-    private boolean intact;
+    private @Nullable IOException failure;
     private long toldNanos = System.nanoTime();
 
     Progress(OutputStream target, PrintWriter listener) {
@@ -25,9 +26,14 @@ final class Progress extends FilterOutputStream {
         return written;
     }
 
-    /** Tells whether something was written, and the last write has succeeded. */
+    /** Tells whether something was written, and no write has failed. */
     boolean isIntactAndNotEmpty() {
-        return intact;
+        return written > 0 && failure == null;
+    }
+
+    /** The failure of a write, if there was one, and otherwise the one given. The writer may blame what it was writing. */
+    IOException failureOr(IOException reported) {
+        return failure == null ? reported : failure;
     }
 
     @Override
@@ -37,9 +43,12 @@ final class Progress extends FilterOutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-        intact = false;
-        out.write(bytes, offset, length);
-        intact = true;
+        try {
+            out.write(bytes, offset, length);
+        } catch (IOException e) {
+            failure = e;
+            throw e;
+        }
         written += length;
         if (System.nanoTime() - toldNanos >= PAUSE_NANOS) {
             toldNanos = System.nanoTime();

@@ -159,6 +159,11 @@ class BackupPipesTest {
             assertCutsAreRefused(backup, "restore-groups", "-", at, "--replace", "--group=sums/0");
             assertThat(first.propose(0L).join()).isEqualTo(100);
 
+            OutputStream closed = OutputStream.nullOutputStream();
+            closed.close();
+            assertThat(run(new byte[0], closed, "backup", "-", at)).isOne();
+            assertThat(errors).contains("the reader has ended").doesNotContain("--without");
+
             // Damage in a later group does not matter.
             backup[backup.length - 100] ^= 1;
             succeed(backup, "restore-groups", "-", at, "--replace", "--group=sums/0");
@@ -166,6 +171,9 @@ class BackupPipesTest {
         byte[] stopped = backup("--from=" + root + "/old");
         Path empty = Files.createDirectory(root.resolve("new"));
         assertCutsAreRefused(stopped, "restore", "-", "--data-dir=" + empty);
+        assertThat(run(new byte[100], OutputStream.nullOutputStream(), "restore", "-", "--data-dir=" + empty))
+                .isOne();
+        assertThat(errors).contains("compressed or encrypted");
         assertThat(empty).isEmptyDirectory();
 
         succeed(stopped, "restore", "-", "--data-dir=" + empty);

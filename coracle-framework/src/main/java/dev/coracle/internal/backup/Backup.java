@@ -133,7 +133,7 @@ public final class Backup {
                 throw new IOException(
                         magic == HostBackup.MAGIC
                                 ? "this is a backup of a host with its groups: restore it with StoppedHost.Source.host"
-                                : "this is not a cluster backup");
+                                : "this is not a cluster backup; if it is compressed or encrypted, undo that first");
             }
             requireVersion(in.readInt(), VERSION);
             byte[] header = readPiece(in);
