@@ -23,7 +23,7 @@ public interface FencedLock extends Lock {
 
     /**
      * Waits up to a time; empty if others had the lock or the cluster did not answer. However short the time is, the cluster
-     * gets up to two seconds for its first answer, and the request timeout until it has answered one attempt of this process.
+     * gets up to two seconds for its first answer, and the request timeout for each step until it has answered one attempt of this process.
      */
     Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException;
 

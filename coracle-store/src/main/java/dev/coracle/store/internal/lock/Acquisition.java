@@ -27,8 +27,13 @@ final class Acquisition {
     /** For a call that waits for ever. */
     static final long FOREVER = Long.MAX_VALUE;
 
+    private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     /** The timer keeps this object in memory, so it waits for a distant deadline in steps, which double from this one on. */
     private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A first attempt reads the lock, creates the lease and places its key, and each of these gets the request timeout. */
+    private static final int FIRST_REQUESTS = 3;
 
     /** The claim that holds, with the create revision of its key. */
     record Won(Claim claim, long token) {}
@@ -42,8 +47,11 @@ final class Acquisition {
     private final long timeoutNanos;
     private final long startNanos;
 
-    /** How long the cluster has for its first answer, however short the timeout is. */
-    private final long firstAnswerNanos;
+    /** The first attempts of a process get more time, since they also connect and load classes. */
+    private final boolean isFirstContact;
+
+    /** Until when after the start the cluster may take for its first answer, however short the timeout is. */
+    private volatile long firstAnswerNanos;
 
     private final LeaseKeeper keeper;
     private final Requests requests;
@@ -75,7 +83,8 @@ final class Acquisition {
         rivals = admission.rivals();
         localQueues = requests.polls().localQueues();
         startNanos = scheduler.nanoTime();
-        firstAnswerNanos = claims.firstAnswerNanos();
+        isFirstContact = !claims.wasAnswered() && requests.timeout().toNanos() > FIRST_ANSWER_NANOS;
+        firstAnswerNanos = isFirstContact ? requests.timeout().toNanos() : FIRST_ANSWER_NANOS;
     }
 
     void begin() {
@@ -124,6 +133,14 @@ final class Acquisition {
         return outcome.isDone();
     }
 
+    private void onProgress() {
+        if (isFirstContact) {
+            long limitNanos = requests.timeout().toNanos();
+            firstAnswerNanos =
+                    limitNanos + Math.min((FIRST_REQUESTS - 1) * limitNanos, scheduler.nanoTime() - startNanos);
+        }
+    }
+
     private void enqueueIfFree() {
         if (outcome.isDone()) {
             return;
@@ -134,6 +151,7 @@ final class Acquisition {
                     if (failure != null) {
                         retryOrFail(failure, this::enqueueIfFree);
                     } else if (free) {
+                        onProgress();
                         enqueue();
                     } else {
                         claims.onAnswer();
@@ -151,6 +169,7 @@ final class Acquisition {
                 keeper.lease(),
                 (lease, failure) -> {
                     if (failure == null) {
+                        onProgress();
                         enqueue(lease);
                     } else {
                         retryOrFail(failure, this::enqueue);
