@@ -141,7 +141,8 @@ class FoundersTest {
         logger.setLevel(Level.INFO);
         try {
             starts.add(threads.submit(() -> pod.start(notingWaits(waits))));
-            Predicate<ILoggingEvent> refused = event -> event.getMessage().contains("waits to be added");
+            Predicate<ILoggingEvent> refused =
+                    event -> event.getFormattedMessage().contains("waits to be added");
             Cluster.until("it is refused", () -> events.stream().anyMatch(refused));
             waits.clear();
             Cluster.until("it has tried again", () -> waits.size() >= 8);

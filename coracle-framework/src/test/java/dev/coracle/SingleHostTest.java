@@ -319,7 +319,7 @@ class SingleHostTest {
 
         assertThat(heard.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .contains("node 1 stops: it was closed")
+                .contains("node 1 stops: it was closed", "shards \"carts\": created with the type \"sum\" as declared")
                 .hasSizeLessThan(32);
     }
 }

@@ -15,6 +15,7 @@ class RefusalTest {
                         "the certificate is not that of a member",
                         "X is no member",
                         "no voter is added meanwhile",
+                        "without it these groups would lose their majority",
                         "has its state machine on the heap",
                         "(a DiskStateMachine)",
                         "the cluster at this address runs X",

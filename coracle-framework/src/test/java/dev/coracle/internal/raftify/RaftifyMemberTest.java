@@ -293,6 +293,8 @@ class RaftifyMemberTest {
         cluster.stop("c");
         a.remove(3).join();
         a.propose("two").join();
+        Cluster.until(
+                "b has applied both", () -> b.status().applied() >= a.status().applied());
         // No entry says it any more, and no snapshot does.
         a.snapshot().join();
         b.snapshot().join();

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.hosts.planner.Rooms;
 import dev.coracle.internal.hosts.planner.Survey;
@@ -40,21 +41,24 @@ final class PlacementLog {
         }
     }
 
-    /** Called on the leader of the hosts for each row that has changed. */
+    /** Called on the leader of the hosts for each row that has changed. The first shard stands for a set that is created or deleted. */
     static void onChange(@Nullable GroupRow old, @Nullable GroupRow row, Duration ageOfMove) {
-        if (old != null && (row == null || row.id() != old.id())) {
-            LOG.info("group \"{}\": deleted from the hosts {} on request", old.name(), old.hosts());
+        if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {
+            LOG.info("{}: deleted on request", nameOfSet(old));
         }
         if (row == null) {
             return;
         }
         if (old == null || old.clusterId() != row.clusterId()) {
-            LOG.info(
-                    "group \"{}\": created with the type \"{}\" on the hosts {} {}",
-                    row.name(),
-                    row.traits().type(),
-                    row.hosts(),
-                    row.isRestored() ? "by a restore or a recovery" : row.created() ? "on request" : "as declared");
+            if (row.isRestored()) {
+                LOG.info("group \"{}\": created on the hosts {} by a restore or a recovery", row.name(), row.hosts());
+            } else if (isFirst(row)) {
+                LOG.info(
+                        "{}: created with the type \"{}\" {}",
+                        nameOfSet(row),
+                        row.traits().type(),
+                        row.created() ? "on request" : "as declared");
+            }
         } else if (old.target() != row.target() && row.hosts(false).contains(old.target())) {
             LOG.info(
                     "group \"{}\": its move to {} has ended after {} ms; its hosts are {}",
@@ -63,5 +67,14 @@ final class PlacementLog {
                     ageOfMove.toMillis(),
                     row.hosts(false));
         }
+    }
+
+    private static boolean isFirst(GroupRow row) {
+        return GroupNames.numberOf(row.name()) == 0;
+    }
+
+    private static String nameOfSet(GroupRow row) {
+        String set = GroupNames.setOf(row.name());
+        return (set.equals(row.name()) ? "group" : "shards") + " \"" + set + '"';
     }
 }
