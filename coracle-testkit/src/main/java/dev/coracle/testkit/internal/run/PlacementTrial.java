@@ -49,6 +49,9 @@ final class PlacementTrial {
     /** How often a healthy cluster may be found unsettled, each time after the {@link #STILL_TIME}. */
     private static final int MAX_LOOKS = 8;
 
+    private static final String NOT_BEGUN = "planned moves do not begin: ";
+    private static final Duration BACKUP_HOLD = Duration.ofSeconds(15);
+
     private static final int MAX_MOVES_PER_GROUP = 20;
 
     /** For how long a host may keep the files of a restore whose client has fallen silent. */
@@ -343,6 +346,7 @@ final class PlacementTrial {
             cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(replicaCounts.get(changing))));
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
             int looks = 0;
+            Duration heldUntil = processes.time().plus(BACKUP_HOLD);
             boolean mayExpire = tenants != null && tenants.hasFailedRestore();
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
                 if (mayExpire && flaw.contains("files")) {
@@ -353,7 +357,10 @@ final class PlacementTrial {
                     end = end.plus(RESTORE_EXPIRY);
                     continue;
                 }
-                looks += flaw.equals(AVOIDED) ? 0 : 1;
+                // A backup whose client was cut off delays moves until its hold expires.
+                boolean mayBeHeld =
+                        flaw.startsWith(NOT_BEGUN) && processes.time().compareTo(heldUntil) < 0;
+                looks += flaw.equals(AVOIDED) || mayBeHeld ? 0 : 1;
                 RunSteps.require(
                         flaw.contains("files") ? Invariant.MOVES_LEAVE_NOTHING : Invariant.PLACEMENT_SETTLES,
                         looks < MAX_LOOKS && processes.time().compareTo(end) < 0,
@@ -379,6 +386,8 @@ final class PlacementTrial {
                 return "moves are paused";
             } else if (status.obstacles().stream().anyMatch(obstacle -> obstacle.contains("has failed"))) {
                 return AVOIDED;
+            } else if (status.moving().isEmpty() && !status.planned().isEmpty()) {
+                return NOT_BEGUN + status;
             }
             boolean isShort = replicaCounts.values().stream()
                     .anyMatch(count -> count > operator.voters().size());
