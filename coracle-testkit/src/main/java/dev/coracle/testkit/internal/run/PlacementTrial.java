@@ -347,7 +347,7 @@ final class PlacementTrial {
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
             int looks = 0;
             Duration heldUntil = processes.time().plus(BACKUP_HOLD);
-            boolean mayExpire = tenants != null && tenants.hasFailedRestore();
+            boolean mayExpire = tenants != null && tenants.hasBegunRestore();
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
                 if (mayExpire && flaw.contains("files")) {
                     mayExpire = false;

@@ -73,7 +73,7 @@ final class TenantTrial {
     private final Set<Long> hostIds = new HashSet<>();
     private int marks;
     private boolean restoring;
-    private boolean hasFailedRestore;
+    private boolean hasBegunRestore;
     private boolean over;
 
     /** Whether a disk was damaged or a host removed. The operator guards only the majorities of the declared groups. */
@@ -214,15 +214,14 @@ final class TenantTrial {
             return;
         }
         restoring = true;
+        hasBegunRestore = true;
         HostClient client = remote.get();
         Set<String> expected = ledger.marksOf(HUB);
         List<Long> earlier = ledger.clustersOf(COPY);
-        boolean[] isSent = {false};
         CompletableFuture<List<String>> restored = cluster.calls()
                 .block(remote.process(), "HostClient.restore/1", Timing.RECOVERY_LIMIT, () -> {
                     ByteArrayOutputStream backup = new ByteArrayOutputStream();
                     client.backupGroup(HUB, backup);
-                    isSent[0] = true;
                     return client.restore(GroupRestore.ofGroup(
                                     COPY, Tenant.typeOf(COPY), new ByteArrayInputStream(backup.toByteArray()))
                             .replacing());
@@ -238,7 +237,6 @@ final class TenantTrial {
         });
         var unused = restored.whenComplete((names, failure) -> {
             restoring = false;
-            hasFailedRestore |= failure != null && isSent[0];
         });
     }
 
@@ -375,9 +373,9 @@ final class TenantTrial {
                 returned + " were returned, and a group that was not deleted has them");
     }
 
-    /** Whether a restore has failed that may have left files on the hosts. */
-    boolean hasFailedRestore() {
-        return hasFailedRestore;
+    /** Whether a backup and its restore have begun. If a last call of theirs is lost, the hosts keep files until those expire. */
+    boolean hasBegunRestore() {
+        return hasBegunRestore;
     }
 
     /** Empty if there is no such group, or it may have lost its majority. */
