@@ -113,6 +113,11 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             return 0;
         }
 
+        /** How many bytes of the {@link #heap} the collector can surely fill with live objects; 0 if that is not known. */
+        default long usableHeapBytes() {
+            return heap().maxBytes();
+        }
+
         /** How many bytes of the {@link #heap} are in use now, including garbage; 0 if that is not known. Must be cheap. */
         default long usedHeapBytes() {
             return liveHeapBytes();

@@ -6,6 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the virtual machine about its heap. */
@@ -14,6 +15,7 @@ final class RealHeap {
     private static final long SMALL_REGION_BYTES = 1 << 20;
 
     static final Heap HEAP = read();
+    static final long USABLE_BYTES = readUsableBytes();
 
     private RealHeap() {}
 
@@ -32,6 +34,23 @@ final class RealHeap {
             // The module jdk.management is missing, or this is not HotSpot.
             return new Heap(maxBytes, false, SMALL_REGION_BYTES);
         }
+    }
+
+    private static long readUsableBytes() {
+        try {
+            HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            return usableBytes(option -> vm.getVMOption(option).getValue());
+        } catch (LinkageError | InternalError | RuntimeException e) {
+            // The module jdk.management is missing, or this is not HotSpot.
+            return HEAP.maxBytes();
+        }
+    }
+
+    /** While a state grows, the parallel collector enlarges each of its two survivor spaces to a third of the young generation. */
+    static long usableBytes(UnaryOperator<String> options) {
+        return Boolean.parseBoolean(options.apply("UseParallelGC"))
+                ? Long.parseLong(options.apply("MaxHeapSize")) - Long.parseLong(options.apply("MaxNewSize")) / 3 * 2
+                : HEAP.maxBytes();
     }
 
     /** A pool's use after its last collection may be long outdated, so its present use counts if that is less. */

@@ -80,6 +80,11 @@ public final class RealThreads implements World.Threads {
     }
 
     @Override
+    public long usableHeapBytes() {
+        return RealHeap.USABLE_BYTES;
+    }
+
+    @Override
     public long usedHeapBytes() {
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }

@@ -7,6 +7,7 @@ import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,6 +28,13 @@ class RealHeapTest {
             System.out.println(100 * RealHeap.liveBytes() / RealHeap.HEAP.maxBytes());
             Reference.reachabilityFence(live);
         }
+    }
+
+    @Test
+    void theSurvivorSpacesOfTheParallelCollectorAreNotUsable() {
+        Map<String, String> options = Map.of("UseParallelGC", "true", "MaxHeapSize", "900", "MaxNewSize", "300");
+        assertThat(RealHeap.usableBytes(name -> options.getOrDefault(name, ""))).isEqualTo(700);
+        assertThat(RealHeap.usableBytes(name -> "false")).isEqualTo(RealHeap.HEAP.maxBytes());
     }
 
     @Test

@@ -33,7 +33,7 @@ public final class HeapGauge {
 
     /** 0 if it is not known, like the next two. */
     long maxBytes() {
-        return threads.heap().maxBytes();
+        return threads.usableHeapBytes();
     }
 
     long liveBytes() {
