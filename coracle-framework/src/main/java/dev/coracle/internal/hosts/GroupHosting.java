@@ -190,6 +190,7 @@ final class GroupHosting implements Hosting {
                 replicaCounts,
                 !(settings.zone + settings.leaderZone).isEmpty(),
                 profile::get,
+                profile::refineSizes,
                 survey);
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, heap, pools, budgets, onReplicaStarted);

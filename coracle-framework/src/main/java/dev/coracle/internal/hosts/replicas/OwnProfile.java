@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.Declaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.hosts.planner.HostFigures;
@@ -37,6 +38,9 @@ public record OwnProfile(
         HostFiles files,
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
+    /** A shorter log is not worth a snapshot. */
+    private static final long MIN_LOG_BYTES = 4 << 10;
+
     /** The profile; if {@code exact}, with the heap's use after a collection. */
     public HostProfile get(boolean exact) {
         if (exact) {
@@ -78,6 +82,33 @@ public record OwnProfile(
                 new HostFigures(room, sizes, arrivals, restoring, awaitsVote.getAsBoolean()),
                 Map.of(),
                 List.of());
+    }
+
+    /**
+     * Improves the least exact size by a snapshot, since entries that only overwrite others count as state. Only one replica takes
+     * one, as that may need heap too.
+     */
+    public void refineSizes(long deadlineNanos) {
+        GroupEngine<?, ?, ?> chosen = null;
+        long mostBytes = MIN_LOG_BYTES;
+        for (ReplicaSlot slot : slots.get()) {
+            GroupRow row = slot.row();
+            GroupEngine<?, ?, ?> engine = slot.running();
+            if (row != null
+                    && row.assignment() != null
+                    && engine != null
+                    && votes(slot)
+                    && !engine.settings().isOnDisk()) {
+                Footprint footprint = engine.replica().footprint();
+                if (footprint.logBytes() > Math.max(mostBytes, footprint.snapshotBytes() / 4)) {
+                    chosen = engine;
+                    mostBytes = footprint.logBytes();
+                }
+            }
+        }
+        if (chosen != null) {
+            chosen.snapshots().take(deadlineNanos, Replies.ignored());
+        }
     }
 
     private static boolean votes(ReplicaSlot slot) {

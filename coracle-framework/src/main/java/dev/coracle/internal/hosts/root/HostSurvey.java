@@ -26,12 +26,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /** Asks all hosts for their profiles. A round does not wait for a host that has just been silent. Confined to the root group's worker, except for {@link #answer}. */
 public final class HostSurvey {
     private final long ownId;
     private final Function<Boolean, HostProfile> own;
+
+    /** Takes a deadline. */
+    private final LongConsumer refineSizes;
+
     private final MoveWatch watch;
     private final Supplier<Membership> membership;
     private final GroupContacts contacts;
@@ -54,6 +59,7 @@ public final class HostSurvey {
     HostSurvey(
             long ownId,
             Function<Boolean, HostProfile> own,
+            LongConsumer refineSizes,
             MoveWatch watch,
             Supplier<Membership> membership,
             GroupContacts contacts,
@@ -62,6 +68,7 @@ public final class HostSurvey {
             Timing timing) {
         this.ownId = ownId;
         this.own = own;
+        this.refineSizes = refineSizes;
         this.watch = watch;
         this.membership = membership;
         this.contacts = contacts;
@@ -76,10 +83,13 @@ public final class HostSurvey {
         boolean exact = request.hasMore() && request.bool("exact");
         zones.putAll(HostProfile.readZones(request));
         zones.keySet().retainAll(membership.get().table().members().keySet());
-        return ownProfile(exact);
+        return ownProfile(exact, request.hasMore() && request.bool("refine"));
     }
 
-    private HostProfile ownProfile(boolean exact) {
+    private HostProfile ownProfile(boolean exact, boolean refine) {
+        if (refine) {
+            refineSizes.accept(timing.nanoTime() + timing.electionNanos());
+        }
         return own.apply(exact).with(Map.copyOf(zones), watch.failures());
     }
 
@@ -88,7 +98,7 @@ public final class HostSurvey {
         ask(Set.of(), next);
     }
 
-    /** @param exact the hosts that should collect their garbage first */
+    /** @param exact the hosts that should collect their garbage first. If there are any, all hosts refine their sizes for later surveys */
     void ask(Set<Long> exact, Consumer<Survey> next) {
         List<Long> members = List.copyOf(membership.get().table().members().keySet());
         silentNanos.keySet().retainAll(members);
@@ -98,14 +108,14 @@ public final class HostSurvey {
         for (long id : members) {
             Long failedNanos = silentNanos.get(id);
             if (failedNanos == null || timing.nanoTime() - failedNanos > 2 * timeout.toNanos()) {
-                awaited.add(ask(id, exact.contains(id), profiles));
+                awaited.add(ask(id, exact.contains(id), !exact.isEmpty(), profiles));
             } else if (probed.add(id)) {
-                var unused = ask(id, false, profiles).thenRun(() -> probed.remove(id));
+                var unused = ask(id, false, false, profiles).thenRun(() -> probed.remove(id));
             }
         }
         var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> worker.execute(() -> {
-                    profiles.put(ownId, ownProfile(exact.contains(ownId)));
+                    profiles.put(ownId, ownProfile(exact.contains(ownId), !exact.isEmpty()));
                     Map<Long, String> known = new HashMap<>(zones);
                     profiles.values().forEach(profile -> profile.zones().forEach(known::putIfAbsent));
                     profiles.forEach((id, profile) -> known.put(id, profile.zone()));
@@ -116,13 +126,14 @@ public final class HostSurvey {
                 }));
     }
 
-    private CompletableFuture<Done> ask(long id, boolean exact, Map<Long, HostProfile> profiles) {
+    private CompletableFuture<Done> ask(long id, boolean exact, boolean refine, Map<Long, HostProfile> profiles) {
         if (id == ownId) {
             return CompletableFuture.completedFuture(Done.DONE);
         }
         String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
-        byte[] request =
-                HostProfile.writeZones(zones, new ByteWriter().bool(exact)).toByteArray();
+        byte[] request = HostProfile.writeZones(zones, new ByteWriter().bool(exact))
+                .bool(refine)
+                .toByteArray();
         return Calls.send(caller, 0, address, CallKind.HOST_PROFILE, request, timeout)
                 .thenApply(Calls.decoding(address, HostProfile::decode))
                 .handleAsync(

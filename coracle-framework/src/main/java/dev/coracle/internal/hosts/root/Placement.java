@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,7 @@ public final class Placement {
             Map<String, Integer> replicas,
             boolean usesZones,
             Function<Boolean, HostProfile> profile,
+            LongConsumer refineSizes,
             ReplicaSurvey replicaSurvey) {
         this.catalogue = catalogue;
         this.root = root.node();
@@ -81,7 +83,15 @@ public final class Placement {
         isRestored = ClusterIds.isRestored(context.identity().clusterId());
         MoveWatch watch = new MoveWatch(resources.timing::nanoTime, resources.timing.electionNanos());
         survey = new HostSurvey(
-                id, profile, watch, hosts, context.contacts(), context.caller(), resources.worker, resources.timing);
+                id,
+                profile,
+                refineSizes,
+                watch,
+                hosts,
+                context.contacts(),
+                context.caller(),
+                resources.worker,
+                resources.timing);
         editor = new CatalogueEditor(
                 catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
         mover = new Mover(

@@ -86,7 +86,7 @@ final class TightHosts implements AutoCloseable {
         remote = new HostGateways(cluster).remote();
     }
 
-    private static GroupType<Long, Long, Ballast> type(String name) {
+    static GroupType<Long, Long, Ballast> type(String name) {
         return GroupType.of(name, group -> new Ballast(), Codec.int64(), Codec.int64())
                 .catchUpEntries(0)
                 .replicas(3);

@@ -57,6 +57,20 @@ class TightHostsTest {
     }
 
     @Test
+    void aLongLogDoesNotKeepASmallStateFromItsCopy() {
+        start(1, 1);
+        int tight = hosts.join(new Room(6, AMPLE));
+        var session =
+                ask(client -> client.client("orders", TightHosts.type("orders")).openSession());
+        for (int i = 0; i < 200; i++) {
+            hosts.await(session.propose(0L));
+        }
+        assertThat(status().details().sizes().get("orders").heapBytes()).isGreaterThan(6 << 10);
+        hosts.lose(2);
+        awaitCopyOn(tight);
+    }
+
+    @Test
     void aDrainThatCannotFitIsRefusedWithTheFigures() {
         start(256, 1);
         hosts.join(new Room(64, AMPLE));
