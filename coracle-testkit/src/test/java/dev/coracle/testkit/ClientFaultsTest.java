@@ -11,6 +11,7 @@ import dev.coracle.Network;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
+import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.ByteArrayOutputStream;
@@ -120,7 +121,8 @@ class ClientFaultsTest {
         assertSucceedsSoon(operator(follower).members());
         Duration before = cluster.time();
         operator(follower).backup(new ByteArrayOutputStream());
-        assertThat(cluster.time().minus(before)).isLessThan(SECOND);
+        // Recording its time waits for the frozen member for an election timeout.
+        assertThat(cluster.time().minus(before)).isLessThan(SECOND.plusNanos(Timing.ELECTION_NANOS));
 
         int joiner = cluster.addHost();
         cluster.startJoining(joiner, List.of(follower, leader));

@@ -445,6 +445,16 @@ public final class OperatorCalls {
         });
     }
 
+    /** Waits in steps that double, so that the many finished calls of a backup do not leave their timers for an hour. */
+    private void expireAfter(long number, Duration limit, long passedNanos) {
+        long stepNanos = Math.min(limit.toNanos() - passedNanos, Math.max(timeout.toNanos(), passedNanos));
+        if (stepNanos <= 0) {
+            fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms"));
+        } else if (pending.containsKey(number)) {
+            worker.schedule(() -> expireAfter(number, limit, passedNanos + stepNanos), stepNanos);
+        }
+    }
+
     /** Starts a request on the worker, and returns a future that may be handed to the application. */
     <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
         Promise<T> promise = origin.newPromise();
@@ -455,9 +465,7 @@ public final class OperatorCalls {
         } else if (pending.size() > MAX_PENDING) {
             fail(number, new IOException("the client has " + MAX_PENDING + " open requests already: wait for them"));
         } else {
-            worker.schedule(
-                    () -> fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms")),
-                    limit.toNanos());
+            expireAfter(number, limit, 0);
             var unused = CompletableFuture.completedFuture(request)
                     .thenComposeAsync(Supplier::get, worker::execute)
                     .whenComplete((value, error) -> {
