@@ -11,8 +11,8 @@ import picocli.CommandLine.Spec;
         name = "coracle",
         header = {
             "Coracle is Raft for Java. It gives your processes shared locks, elections, maps",
-            "and counters, or replicates a state machine of your own, without a separate",
-            "server.",
+            "and counters, without a separate server. It also replicates state machines of",
+            "your own, with shards, timers and events.",
             "",
         },
         description = {
