@@ -45,7 +45,8 @@ public final class Gaps {
                 + ", and that one has received up to " + received
                 + (delivered.isAfter(received)
                         ? ". The messages between are lost"
-                        : ". The messages between were applied, and this one has forgotten them")
+                        : ". The messages between were applied, and this one has forgotten them. Earlier ones that were"
+                                + " pending here count as delivered, so check those too")
                 + ". Restore both from one backup, or go on with `cluster effects --accept-gap`";
     }
 

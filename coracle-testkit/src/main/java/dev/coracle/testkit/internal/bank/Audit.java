@@ -87,6 +87,8 @@ final class Audit implements Reports {
         Life life = ledger.current().get(group);
         if (last != null && life != null) {
             life.lastEvent = last;
+            // A recovery has said that the effects of lines that were never committed may not arrive.
+
             life.journal.stream()
                     .filter(line -> line.entry().index() > last.committedIndex()
                             && line.entry().index() <= last.id().index()

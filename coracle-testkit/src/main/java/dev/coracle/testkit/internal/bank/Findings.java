@@ -51,7 +51,7 @@ final class Findings {
         tried = null;
     }
 
-    /** A recovery has brought a line that was never committed, and has said that its effects may not arrive. */
+    /** Leaves the payment of a line out of the audit. */
     void excuse(Booking line) {
         excused.add(line.payment());
     }

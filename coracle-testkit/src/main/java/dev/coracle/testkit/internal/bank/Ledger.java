@@ -117,6 +117,13 @@ final class Ledger {
         return life;
     }
 
+    /** Whether a restore has brought back a debit whose recipient a search for gaps has reported as gone. */
+    boolean isRestoredForGoneGroup(Booking debit) {
+        return !isCurrent(authorOf(debit))
+                && reportedAsGone.stream()
+                        .anyMatch(life -> life.name.equals(debit.payment().to()));
+    }
+
     void onGoneGroups() {
         lives.stream().filter(life -> life.isDeleted).forEach(reportedAsGone::add);
     }
@@ -138,6 +145,10 @@ final class Ledger {
             if (life.isHeld && life.isCopy()) {
                 findings.add(life + " is a copy that was not released, and has booked " + line);
             }
+        } else if (authorOf(line).isCopy() && !authorOf(line).name.equals(life.name)) {
+            // A timer has fired in a released copy and in its original at the same index and time, so the lines cannot
+            // be told apart.
+            findings.excuse(line);
         }
         // A release with a mistake may book anything before it stops. The next audit reads what has counted.
         if (!findings.isInTrial()) {

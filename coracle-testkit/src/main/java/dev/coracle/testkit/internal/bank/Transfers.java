@@ -86,6 +86,7 @@ final class Transfers {
             return now.isEmpty() || (now.size() == 1 && !now.get(0).isRefund() && ledger.isOfClosedAccount(debit));
         } else if (now.isEmpty()) {
             return droppedReturns.contains(debit)
+                    || (ever.isEmpty() && ledger.isRestoredForGoneGroup(debit))
                     || ever.stream()
                             .anyMatch(line ->
                                     !line.isRefund() && (ledger.isOfClosedAccount(line) || ledger.wasDeleted(line)));
