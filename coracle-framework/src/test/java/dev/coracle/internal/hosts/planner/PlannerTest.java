@@ -19,10 +19,13 @@ import dev.coracle.internal.status.PlacementCall;
 import dev.coracle.internal.status.PlacementFigures.GroupSize;
 import dev.coracle.internal.status.PlacementFigures.HostRoom;
 import dev.coracle.raft.ConfState;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -349,6 +352,22 @@ class PlannerTest {
         fuzz(status, PlacementCall.encode(status), PlacementCall::decode);
         HostProfile profile = survey().profiles().get(1L);
         fuzz(profile, profile.encode(), HostProfile::decode);
+    }
+
+    @Test
+    void theFirstRepliesWithSizesAreStillRead() throws Exception {
+        List<byte[]> replies = Files.readAllLines(Path.of("src/test/resources/placement-replies.txt")).stream()
+                .map(HexFormat.of()::parseHex)
+                .toList();
+        HostRoom room = new HostRoom(1_000 << 20, 120 << 20, -1);
+
+        var details = PlacementCall.decode(replies.get(0)).details();
+        assertThat(details.rooms()).containsEntry(1L, room);
+        assertThat(details.sizes()).containsEntry("carts/0", new GroupSize(30 << 20, 30 << 20));
+        assertThat(details.zonesAtRisk()).containsOnlyKeys("a");
+        HostProfile profile = HostProfile.decode(replies.get(1));
+        assertThat(profile.figures().room()).isEqualTo(room);
+        assertThat(profile.failures()).containsExactly(new FailedMove(1, 4, "a reason", true));
     }
 
     private static <T> void fuzz(T value, byte[] encoded, Calls.Decoder<T> decoder) {
