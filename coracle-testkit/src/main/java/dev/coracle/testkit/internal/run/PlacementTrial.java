@@ -347,7 +347,9 @@ final class PlacementTrial {
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
             int looks = 0;
             Duration heldUntil = processes.time().plus(BACKUP_HOLD);
-            boolean mayExpire = tenants != null && tenants.hasBegunRestore();
+            // If the last call of a backup or a restore is lost, the hosts keep its files until they expire.
+            boolean mayExpire = cluster.calls().made().stream()
+                    .anyMatch(call -> call.contains(".backup") || call.contains(".restore"));
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
                 if (mayExpire && flaw.contains("files")) {
                     mayExpire = false;

@@ -73,7 +73,7 @@ final class TenantTrial {
     private final Set<Long> hostIds = new HashSet<>();
     private int marks;
     private boolean restoring;
-    private boolean hasBegunRestore;
+
     private boolean over;
 
     /** Whether a disk was damaged or a host removed. The operator guards only the majorities of the declared groups. */
@@ -214,7 +214,7 @@ final class TenantTrial {
             return;
         }
         restoring = true;
-        hasBegunRestore = true;
+
         HostClient client = remote.get();
         Set<String> expected = ledger.marksOf(HUB);
         List<Long> earlier = ledger.clustersOf(COPY);
@@ -371,11 +371,6 @@ final class TenantTrial {
                 Invariant.SUCCESSORS_ARE_APART,
                 returned.isEmpty(),
                 returned + " were returned, and a group that was not deleted has them");
-    }
-
-    /** Whether a backup and its restore have begun. If a last call of theirs is lost, the hosts keep files until those expire. */
-    boolean hasBegunRestore() {
-        return hasBegunRestore;
     }
 
     /** Empty if there is no such group, or it may have lost its majority. */
