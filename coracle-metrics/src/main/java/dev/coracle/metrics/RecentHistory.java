@@ -70,8 +70,11 @@ final class RecentHistory {
     synchronized void happened(Severity severity, String text) {
         if (events.size() == MOST_EVENTS) {
             // A slow disk or many moves must not push the deaths and returns of members out of the list.
-            List<Event> minor = events.stream().filter(event -> event.severity() == Severity.WARNING || event.severity() == Severity.INFO).toList();
-events.removeLastOccurrence(minor.size() > MOST_EVENTS / 2 ? minor.get(minor.size() - 1) : events.getLast());
+            List<Event> minor = events.stream()
+                    .filter(event -> event.severity() == Severity.WARNING || event.severity() == Severity.INFO)
+                    .toList();
+            events.removeLastOccurrence(
+                    minor.size() > MOST_EVENTS / 2 ? minor.get(minor.size() - 1) : events.getLast());
         }
         events.addFirst(new Event(Instant.now(), severity, text));
     }
