@@ -159,7 +159,7 @@ class UnusedSettingsTest {
     /** What the builders of a shape get from the properties, or the reason why they refuse them. */
     private static String settingsOf(Shape shape, MockEnvironment given) {
         Group group = shape == Shape.STORE || shape == Shape.STORE_CLIENT ? Group.STORE : Group.APPLICATION;
-        given.setProperty(group.nameOf("client.addresses"), "127.0.0.1:9");
+        TestPropertyValues.of(group.nameOf("client.addresses") + "=127.0.0.1:9").applyTo(given);
         RaftProperties properties = Binder.get(given).bindOrCreate(group.prefix(), RaftProperties.class);
         try {
             if (shape == Shape.MEMBER || shape == Shape.STORE) {
