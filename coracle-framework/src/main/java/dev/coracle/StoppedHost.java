@@ -15,9 +15,11 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.StoredHost;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
@@ -289,9 +291,30 @@ public final class StoppedHost implements AutoCloseable {
         }
         HostBackup.of(catalogue, sources.keySet())
                 .write(
-                        (group, target) ->
-                                Objects.requireNonNull(sources.get(group)).backupGroup(group, target),
+                        (group, target) -> Objects.requireNonNull(sources.get(group))
+                                .backupGroup(
+                                        group, agreedBy(hosts, Objects.requireNonNull(catalogue.group(group))), target),
                         out);
+    }
+
+    /** The replica that has differed last decides, since the most recent log may be that of a changed leader. */
+    private static AgreementStore.Range agreedBy(List<StoppedHost> hosts, GroupRow group) {
+        return hosts.stream()
+                .filter(host -> host.hasReplicaOf(group))
+                .map(host -> host.agreedIn(group.name()))
+                .max(Comparator.comparingLong(AgreementStore.Range::after)
+                        .thenComparingLong(AgreementStore.Range::last))
+                .orElseThrow();
+    }
+
+    private AgreementStore.Range agreedIn(String group) {
+        return AgreementFile.ofReplica(world.disk(), stored.directoryOf(group)).read();
+    }
+
+    /** A host that was away may have a deleted or replaced group of that name. */
+    private boolean hasReplicaOf(GroupRow group) {
+        GroupRow own = stored.catalogue().group(group.name());
+        return own != null && own.clusterId() == group.clusterId() && own.replicaOn(id()) != null;
     }
 
     private static StoppedHost bestOf(List<StoppedHost> hosts, GroupRow group) throws StorageException {
@@ -299,10 +322,8 @@ public final class StoppedHost implements AutoCloseable {
         EntryId bestLast = new EntryId(0, 0);
         StringBuilder damage = new StringBuilder();
         for (StoppedHost host : hosts) {
-            // A host that was away may have a deleted or replaced group of that name.
-            GroupRow own = host.stored.catalogue().group(group.name());
             try {
-                if (own != null && own.clusterId() == group.clusterId() && own.replicaOn(host.id()) != null) {
+                if (host.hasReplicaOf(group)) {
                     EntryId last = host.last(group.name());
                     if (last.term() > bestLast.term()
                             || (last.term() == bestLast.term() && last.index() > bestLast.index())) {
@@ -331,15 +352,20 @@ public final class StoppedHost implements AutoCloseable {
      * @throws IllegalArgumentException if it is not among the {@link #groups}
      */
     public void backupGroup(String group, OutputStream out) throws IOException, StorageException {
+        backupGroup(group, agreedIn(group), out);
+    }
+
+    private void backupGroup(String group, AgreementStore.Range agreed, OutputStream out)
+            throws IOException, StorageException {
         LogContents log = logOf(group);
         if (log.snapshot().index() == 0) {
-            write(group, log, InputStream.nullInputStream(), 0, out);
+            write(group, log, agreed, InputStream.nullInputStream(), 0, out);
             return;
         }
         SnapshotStore snapshots = CheckpointStore.forStreams(
                 new Checkpoints(world.disk(), FileSnapshotStore.forReading(world.disk(), log.snapshots(), 0)));
         try (SnapshotStore.Source source = snapshots.open(0, log.snapshot().id())) {
-            write(group, log, source.data(), source.size(), out);
+            write(group, log, agreed, source.data(), source.size(), out);
         }
     }
 
@@ -353,7 +379,13 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /** Ends the log with an entry that requires the hosts' version, which the group's own entries do not record. */
-    private void write(String group, LogContents log, InputStream data, long dataBytes, OutputStream out)
+    private void write(
+            String group,
+            LogContents log,
+            AgreementStore.Range agreed,
+            InputStream data,
+            long dataBytes,
+            OutputStream out)
             throws IOException, StorageException {
         ClusterFile file = stored.file();
         GroupRow row = stored.row(group);
@@ -376,7 +408,7 @@ public final class StoppedHost implements AutoCloseable {
                             .read(
                                     log.snapshot().index() + 1,
                                     log.lastIndex(),
-                                    entry -> pass(entry, sink.skipping(skipped)));
+                                    entry -> pass(entry, sink.skipping(skipped).agreeing(agreed)));
                     sink.accept(last);
                 },
                 out);

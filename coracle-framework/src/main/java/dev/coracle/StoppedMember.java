@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.backup.AgreedDigests;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.Refounding;
@@ -13,6 +14,7 @@ import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
@@ -204,9 +206,10 @@ public final class StoppedMember implements AutoCloseable {
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
             directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
+            AgreedDigests agreed = new AgreedDigests();
             Version required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
-                required = fill(log, streams(world, snapshots), reader);
+                required = fill(log, streams(world, snapshots), reader, agreed);
             }
             BackupHead head = reader.head();
             ClusterFile file = RestoredLog.clusterFile(
@@ -217,6 +220,7 @@ public final class StoppedMember implements AutoCloseable {
                 List<Entry> entries = member.prepareChanges(Math.max(world.timeMillis(), head.timeMillis()));
                 member.maybeAddJump(entries, revisions, file.clusterId());
                 member.commit(entries);
+                member.agreements().replace(agreed.range());
             }
             // Last, since it ends the restore: until then no member starts here, and another restore may begin.
             directory.setAwaitsVote(false);
@@ -226,7 +230,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /** Writes what a backup holds, and returns the version that it requires. */
-    private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader)
+    private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader, AgreedDigests agreed)
             throws IOException, StorageException {
         log.recover(GROUP);
         long id = reader.head().id();
@@ -235,7 +239,7 @@ public final class StoppedMember implements AutoCloseable {
                 id,
                 table -> table.withConfiguration(ConfState.ofVoters(id), Ids.byId()),
                 RestoredLog.Snapshots.of(snapshots, log),
-                entry -> log.append(GROUP, HardState.EMPTY, List.of(entry)));
+                entry -> log.append(GROUP, HardState.EMPTY, List.of(agreed.take(entry))));
         log.append(
                 GROUP, new HardState(restored.last().term(), 0, restored.last().index()), List.of());
         log.sync();
@@ -353,8 +357,13 @@ public final class StoppedMember implements AutoCloseable {
                         dataBytes,
                         last.index()),
                 data,
-                sink -> forEachEntry(sink.skipping(skipped)),
+                sink -> forEachEntry(
+                        sink.skipping(skipped).agreeing(agreements().read())),
                 out);
+    }
+
+    private AgreementFile agreements() {
+        return new AgreementFile(world.disk(), directory.path(), file.incarnation());
     }
 
     /**
@@ -423,6 +432,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private void beginCluster(List<Entry> entries, long clusterId) throws StorageException {
+        agreements().beforeRecovery(last.index());
         // A member that changed its cluster and not yet its log waits for a majority that cannot come; the other way
         // round it would lead in the old cluster.
         directory.setClusterFile(file.inNewCluster(clusterId));

@@ -129,6 +129,9 @@ final class PropertyCheck {
                         text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
-        LogFactory.getLog(PropertyCheck.class).warn(text);
+        // The check of the application's prefix, which includes the store's, warns of all other names.
+        if (group == Group.APPLICATION || StoreRequested.isSetting(property.getName())) {
+            LogFactory.getLog(PropertyCheck.class).warn(text);
+        }
     }
 }

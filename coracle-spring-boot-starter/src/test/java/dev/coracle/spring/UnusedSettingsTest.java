@@ -313,6 +313,21 @@ class UnusedSettingsTest {
     }
 
     @Test
+    void aMisspeltPropertyOfTheStoreGetsOneWarning() {
+        Shape.STORE_CLIENT
+                .application()
+                .withPropertyValues("coracle.store.lease-tll=5s", "coracle.store.client.adresses=a")
+                .run(context -> {
+                    assertThat(warnings.lines)
+                            .filteredOn(line -> line.contains("lease-tll"))
+                            .hasSize(1);
+                    assertThat(warnings.lines)
+                            .filteredOn(line -> line.contains("adresses"))
+                            .hasSize(1);
+                });
+    }
+
+    @Test
     void twoMachinesStartNoMemberAndSaySo() {
         Shape.MEMBER
                 .application()

@@ -4,6 +4,7 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.state.SkipFlag;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;
@@ -49,6 +50,11 @@ public final class Backup {
         /** Gives the entries at some indexes the {@link SkipFlag} on their way here. */
         default EntrySink skipping(List<Long> indexes) {
             return entry -> accept(indexes.contains(entry.index()) ? SkipFlag.addTo(entry) : entry);
+        }
+
+        /** Flags the {@link AgreedDigests} on their way here. */
+        default EntrySink agreeing(AgreementStore.Range agreed) {
+            return entry -> accept(AgreedDigests.flag(entry, agreed));
         }
     }
 

@@ -5,6 +5,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.effects.state.ChangeDetector;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Attempt;
@@ -28,6 +29,7 @@ public record CutSource(
         BackupSource snapshots,
         LogHolds holds,
         EffectState effects,
+        ChangeDetector detector,
         Control control,
         Route route,
         NodeSlot node,

@@ -15,6 +15,7 @@ import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.settings.Version;
@@ -243,11 +244,13 @@ public final class HostRestore {
                     CheckpointStore.forStreams(new Checkpoints(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
             SmallRevisions small = SmallRevisions.ifWanted(revisions, traits);
-            Backup.EntrySink entries = entry -> commit(log, entry);
+            AgreedDigests agreed = new AgreedDigests();
+            Backup.EntrySink entries = entry -> commit(log, agreed.take(entry));
             Refounding group = new Refounding(id, small == null ? entries : small.beforeEntries(entries));
             RestoredLog.Snapshots store = RestoredLog.Snapshots.of(snapshots, log);
             RestoredLog restored =
                     group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
+            AgreementFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
             EntryId last = found(log, restored.last(), reader.head(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
             if (small != null) {
 

@@ -5,6 +5,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
+import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -14,15 +15,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed} of a member or a replica: the range, and a CRC-32C of it and of its owner. It is never synced, since
+ * The file {@code effects-agreed} of a member or a replica: the range, and a CRC-32C of it and of its owner. A running member never syncs it, since
  * a member without it still warns. That of an earlier owner of the directory fails the checksum.
  *
- * @param owner differs between any two members and clusters that use one directory
+ * @param owner differs between any two members that use one directory. A recovery keeps it, as it keeps the log
  */
 public record AgreementFile(Disk disk, Path directory, long owner) implements AgreementStore {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final String NAME = "effects-agreed";
     private static final int BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
+
+    /** That of a hosted replica, whose directory no other log ever uses. */
+    public static AgreementFile ofReplica(Disk disk, Path directory) {
+        return new AgreementFile(disk, directory, 0);
+    }
+
+    @Override
+    public String location() {
+        return directory.resolve(NAME).toString();
+    }
 
     @Override
     public Range read() {
@@ -45,6 +56,27 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
             file.write(encode(agreed), 0);
         } catch (IOException e) {
             LOG.debug("{} cannot be written: {}", directory.resolve(NAME), e.toString());
+        }
+    }
+
+    /** Sets the range durably, while the member does not run. */
+    public void replace(Range agreed) throws StorageException {
+        if (read().equals(Range.EMPTY) && agreed.equals(Range.EMPTY)) {
+            return;
+        }
+        try (DiskFile file = openForWriting()) {
+            file.write(encode(agreed), 0);
+            file.sync();
+            disk.syncDirectory(directory);
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("write", directory.resolve(NAME), e);
+        }
+    }
+
+    /** Forgets the range if the log has lost its end, since the recovered cluster will have other entries there. */
+    public void beforeRecovery(long lastIndex) throws StorageException {
+        if (read().last() > lastIndex) {
+            replace(Range.EMPTY);
         }
     }
 

@@ -128,6 +128,6 @@ record DirectoryStorage(
         ClusterFile self = directory.member();
         return settings.inMemory
                 ? AgreementStore.NONE
-                : new AgreementFile(world.disk(), directory.path(), self.clusterId() ^ self.incarnation());
+                : new AgreementFile(world.disk(), directory.path(), self.incarnation());
     }
 }

@@ -1,8 +1,7 @@
 package dev.coracle.internal.state;
 
+import dev.coracle.internal.bytes.CountingStream;
 import dev.coracle.raft.ConfState;
-import java.io.FilterInputStream;
-import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -70,30 +69,11 @@ public final class Footprint {
         listener.beforeGrowth();
         coveredBytes = appliedBytes;
         streamBytes = 0;
-        return new FilterInputStream(data) {
-            private long readBytes;
-
-            @Override
-            public int read() throws IOException {
-                int value = in.read();
-                advance(value < 0 ? 0 : 1);
-                return value;
+        return new CountingStream(data, (bytes, totalBytes) -> {
+            if (totalBytes - streamBytes >= STEP_BYTES) {
+                streamBytes = totalBytes;
+                listener.beforeGrowth();
             }
-
-            @Override
-            public int read(byte[] target, int offset, int length) throws IOException {
-                int count = in.read(target, offset, length);
-                advance(Math.max(0, count));
-                return count;
-            }
-
-            private void advance(int count) {
-                readBytes += count;
-                if (readBytes - streamBytes >= STEP_BYTES) {
-                    streamBytes = readBytes;
-                    listener.beforeGrowth();
-                }
-            }
-        };
+        });
     }
 }

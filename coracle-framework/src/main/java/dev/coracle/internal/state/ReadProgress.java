@@ -1,7 +1,6 @@
 package dev.coracle.internal.state;
 
-import java.io.FilterInputStream;
-import java.io.IOException;
+import dev.coracle.internal.bytes.CountingStream;
 import java.io.InputStream;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -14,19 +13,6 @@ final class ReadProgress {
     }
 
     InputStream watch(InputStream data) {
-        return new FilterInputStream(data) {
-            @Override
-            public int read() throws IOException {
-                bytes.increment();
-                return in.read();
-            }
-
-            @Override
-            public int read(byte[] buffer, int offset, int length) throws IOException {
-                int read = in.read(buffer, offset, length);
-                bytes.add(Math.max(0, read));
-                return read;
-            }
-        };
+        return new CountingStream(data, (count, totalBytes) -> bytes.add(count));
     }
 }

@@ -1,11 +1,11 @@
 package dev.coracle.internal.status;
 
 import dev.coracle.SnapshotTransfer;
+import dev.coracle.internal.bytes.CountingStream;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -88,28 +88,7 @@ public final class TransferTracker implements SnapshotStore {
 
         @Override
         public InputStream data() {
-            return new FilterInputStream(source.data()) {
-                private long readBytes;
-
-                @Override
-                public int read() throws IOException {
-                    int value = in.read();
-                    advance(value < 0 ? 0 : 1);
-                    return value;
-                }
-
-                @Override
-                public int read(byte[] target, int offset, int length) throws IOException {
-                    int count = in.read(target, offset, length);
-                    advance(Math.max(0, count));
-                    return count;
-                }
-
-                private void advance(int count) {
-                    readBytes += count;
-                    position = readBytes;
-                }
-            };
+            return new CountingStream(source.data(), (bytes, totalBytes) -> position = totalBytes);
         }
 
         @Override

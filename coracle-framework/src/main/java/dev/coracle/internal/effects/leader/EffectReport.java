@@ -21,6 +21,8 @@ public final class EffectReport {
 
     private static final double WARNING_FILL = 0.8;
     private static final int MAX_LISTED = 3;
+    private static final String SLOW_PUBLISHER = "its publisher is slow, or hangs";
+    private static final String SLOW_GROUP = "that group is slow";
 
     private final EffectState state;
     private final Limits limits;
@@ -159,11 +161,14 @@ public final class EffectReport {
     private String reasonFor(EffectState.Pending pending) {
         String problem = problemOf(pending.address());
         if (problem.isEmpty()) {
-            problem = pending.address().kind() == Address.Kind.TOPIC
-                    ? "its publisher is slow, or hangs"
-                    : "that group is slow";
+            problem = pending.address().kind() == Address.Kind.TOPIC ? SLOW_PUBLISHER : SLOW_GROUP;
         }
         return problem;
+    }
+
+    /** Whether the last try for a backlog in a leader's status has failed. */
+    public static boolean hasFailed(EffectsStatus.Backlog backlog) {
+        return !List.of("", SLOW_PUBLISHER, SLOW_GROUP).contains(backlog.problem());
     }
 
     private String describe(EffectState.Pending pending) {

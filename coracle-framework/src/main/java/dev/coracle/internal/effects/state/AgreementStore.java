@@ -8,11 +8,16 @@ public interface AgreementStore {
     /**
      * The entries after {@code after}, up to {@code last}.
      *
+     * @param after the last entry of the latest digest that has differed; 0 if none has
      * @param version the highest version of the application in which this member has agreed with a leader of that version
      * @param spoiled the last entry of the digest at which a changed application has stopped after its snapshot had begun; otherwise 0
      */
     record Range(long after, long last, int version, long spoiled) {
         public static final Range EMPTY = new Range(0, 0, 0, 0);
+
+        public boolean covers(EffectEntry.Digest entry) {
+            return after <= entry.after() && entry.last() <= last;
+        }
     }
 
     default Range read() {
@@ -20,4 +25,9 @@ public interface AgreementStore {
     }
 
     default void write(Range agreed) {}
+
+    /** What an operator deletes to make the member forget. */
+    default String location() {
+        return "its data";
+    }
 }

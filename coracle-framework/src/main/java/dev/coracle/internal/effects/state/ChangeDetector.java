@@ -75,22 +75,28 @@ public final class ChangeDetector {
     }
 
     private void onDifference(EffectEntry.Digest entry, AgreementStore.Range before) {
-        boolean agreedBefore = before.after() <= entry.after() && entry.last() <= before.last();
+
         String difference = "this application (version " + ownVersion + ") gives the entries " + (entry.after() + 1)
                 + " to " + entry.last() + " other effects than the log records (version " + entry.applicationVersion()
                 + "). ";
-        if (ownVersion > entry.applicationVersion() || (ownVersion == entry.applicationVersion() && agreedBefore)) {
+        if (ownVersion > entry.applicationVersion()
+                || (ownVersion == entry.applicationVersion() && before.covers(entry))) {
             if (pinnedIndex > entry.after()) {
                 store.write(new AgreementStore.Range(before.after(), before.last(), before.version(), entry.last()));
             }
             throw new EffectHandler.MismatchException(difference
                     + "It would repeat, lose or undo events, messages or timers. Nothing is lost: start the previous application"
-                    + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). " + GUIDE);
+                    + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). "
+                    + (ownVersion > entry.applicationVersion()
+                            ? ""
+                            : "If this is the previous application, " + adviceToAccept())
+                    + GUIDE);
         }
         if (before.spoiled() == entry.last()) {
             throw new EffectHandler.MismatchException(difference
                     + "A changed application has written this member's snapshot before it stopped. The other members have the right state:"
-                    + " replace this member, or on a host run `cluster repair`");
+                    + " replace this member, or on a host run `cluster repair`. If no other member is left, "
+                    + adviceToAccept() + GUIDE);
         }
         if (warnings.isEmpty()) {
             warnings = List.of(difference
@@ -98,6 +104,14 @@ public final class ChangeDetector {
                     + " same application, and compare them with `cluster verify`. " + GUIDE);
             LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
         }
+    }
+
+    private String adviceToAccept() {
+        return "delete " + store.location() + " and start again to accept the difference. ";
+    }
+
+    public AgreementStore.Range agreed() {
+        return Objects.requireNonNullElse(agreed, AgreementStore.Range.EMPTY);
     }
 
     public List<String> warnings() {

@@ -1,14 +1,17 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.DeletionReport;
+import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.effects.leader.EffectReport;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +26,12 @@ import java.util.function.Consumer;
  */
 final class EffectDrain {
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private record Target(EffectsStatus.Kind kind, String name) {
+        static Target of(EffectsStatus.Backlog backlog) {
+            return new Target(backlog.kind(), backlog.name());
+        }
+    }
 
     private final CatalogueEditor editor;
     private final LeaderRequests leaders;
@@ -40,6 +49,9 @@ final class EffectDrain {
     /** Whether effects have left a closed group that still has more. */
     private boolean flows;
 
+    /** The topics and recipients that have taken a batch of any of the groups. Shards may wait for each other's batches. */
+    private final Set<Target> working = new HashSet<>();
+
     EffectDrain(CatalogueEditor editor, LeaderRequests leaders, List<GroupRow> groups, long deadlineNanos) {
         this.editor = editor;
         this.leaders = leaders;
@@ -56,7 +68,7 @@ final class EffectDrain {
                 nowNanos + waitNanos / 3,
                 pauseNanos,
                 () -> poll(ControlTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
-                    if (flows && isWaiting(ControlTask.Action.CLOSE)) {
+                    if (areLeaving()) {
                         reply.failed(
                                 Replies.failure(
                                         Failure.Kind.TIMED_OUT,
@@ -133,7 +145,9 @@ final class EffectDrain {
                 task,
                 status -> {
                     EffectsStatus before = statuses.put(name, status);
-                    flows |= task.action() == ControlTask.Action.CLOSE && before != null && hasShrunk(before, status);
+                    if (before != null) {
+                        noteProgress(before, status, task.action() == ControlTask.Action.CLOSE);
+                    }
                     if (!notClosed.contains(name) || !status.active()) {
                         problems.remove(name);
                     }
@@ -147,12 +161,27 @@ final class EffectDrain {
                 });
     }
 
-    private static boolean hasShrunk(EffectsStatus before, EffectsStatus after) {
-        return after.backlogs().stream()
-                .anyMatch(now -> before.backlogs().stream()
-                        .anyMatch(old -> old.kind() == now.kind()
-                                && old.name().equals(now.name())
-                                && now.oldest().isAfter(old.oldest())));
+    private void noteProgress(EffectsStatus before, EffectsStatus after, boolean isClosed) {
+        Map<Target, EffectId> oldest = new HashMap<>();
+        after.backlogs().forEach(backlog -> oldest.put(Target.of(backlog), backlog.oldest()));
+        for (EffectsStatus.Backlog old : before.backlogs()) {
+            EffectId now = oldest.get(Target.of(old));
+            if (now == null || now.isAfter(old.oldest())) {
+                working.add(Target.of(old));
+                flows |= isClosed && now != null;
+            }
+        }
+    }
+
+    /** A receiver that has finished no batch cannot be told from one that hangs, which must not prevent a deletion. */
+    private boolean areLeaving() {
+        return statuses.entrySet().stream()
+                .anyMatch(group -> group.getValue().backlogs().stream()
+                        .filter(backlog -> canLeave(backlog, group.getValue()) && !isInternal(backlog))
+                        .anyMatch(backlog -> flows
+                                || (!notClosed.contains(group.getKey())
+                                        && working.contains(Target.of(backlog))
+                                        && !EffectReport.hasFailed(backlog))));
     }
 
     /** Whether anything is pending that can leave without an operator. */

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.backup.AgreedDigests;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredLog;
 import dev.coracle.internal.base.Done;
@@ -47,6 +48,7 @@ public final class SeedReceiver {
     /** A log that is being written, or waits for the catalogue. */
     private static final class Stage {
         final LogStore log;
+        final AgreedDigests agreed = new AgreedDigests();
         long renewedNanos;
         int pieces;
         SnapshotStore.@Nullable Sink sink;
@@ -163,12 +165,14 @@ public final class SeedReceiver {
                 while (in.hasMore()) {
                     Entry entry = EtcdCodec.INSTANCE.entries().decode(in.bytes("entry"));
                     // Committed, so that housekeeping can move it out of memory.
-                    stage.log.append(0, new HardState(entry.term(), 0, entry.index()), List.of(entry));
+                    stage.log.append(
+                            0, new HardState(entry.term(), 0, entry.index()), List.of(stage.agreed.take(entry)));
                 }
             }
             default -> {
                 stage.log.syncCommit();
                 stage.log.close();
+                files.agreementsOf(piece.key).replace(stage.agreed.range());
             }
         }
     }

@@ -13,7 +13,6 @@ import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
-import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.local.Stores;
 import dev.coracle.internal.state.SkipFiles;
 import dev.coracle.node.Disk;
@@ -94,6 +93,7 @@ public final class HostFiles {
                 // The replica has campaigned since, so all of this is durable.
                 return;
             }
+            agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
             List<Entry> entries = Refounding.ofRecovery(replica.memberId(), seed.term(), log);
             if (!log.makeRoom(0, entries.stream().mapToLong(Entry::encodedSize).sum() + SLACK_BYTES)) {
                 throw new StorageException("the log has no room for the recovery at present") {
@@ -230,7 +230,7 @@ public final class HostFiles {
         return directory.usableBytes();
     }
 
-    AgreementStore agreementsOf(long key, long clusterId) {
-        return new AgreementFile(disk, storage.directoryOf(key), clusterId);
+    public AgreementFile agreementsOf(long key) {
+        return AgreementFile.ofReplica(disk, storage.directoryOf(key));
     }
 }

@@ -76,6 +76,6 @@ final class ReplicaStorage implements GroupStorage {
 
     @Override
     public AgreementStore agreements() {
-        return host.agreementsOf(replica.key(), row.clusterId());
+        return host.agreementsOf(replica.key());
     }
 }

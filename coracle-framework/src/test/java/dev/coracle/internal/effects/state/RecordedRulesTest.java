@@ -132,6 +132,16 @@ class RecordedRulesTest {
     }
 
     @Test
+    void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
+        AgreementFile file = AgreementFile.ofReplica(World.real().disk(), directory);
+        file.replace(new AgreementStore.Range(0, 9, 0, 0));
+        file.beforeRecovery(10);
+        assertThat(file.read().last()).isEqualTo(9);
+        file.beforeRecovery(8);
+        assertThat(file.read()).isEqualTo(AgreementStore.Range.EMPTY);
+    }
+
+    @Test
     void aLeaderThatHasGoneBackStopsNobody(@TempDir Path directory) {
         AgreementStore store = new AgreementFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");

@@ -14,7 +14,7 @@ record Deployments(Fleet fleet, Groups groups, Waiting waiting, Repairs repairs,
     /** From this level on, the log records effects. */
     private static final int RECORDING_LEVEL = 8;
 
-    private static final String DIFFERENCE = "other effects than the log records";
+    static final String DIFFERENCE = "other effects than the log records";
     private static final Pattern SKIP = Pattern.compile("skipEntry set to \"([^\"]+)\"");
 
     boolean deploy() {

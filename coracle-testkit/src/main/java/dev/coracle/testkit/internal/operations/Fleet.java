@@ -46,17 +46,18 @@ final class Fleet implements AutoCloseable {
     private final Set<World.Replica> damaged = ConcurrentHashMap.newKeySet();
     private volatile Release release = new Release(0, 0, 0);
     private volatile HostClient client;
+    private volatile boolean hadMistake;
 
     Fleet(Site site, Business business, Waiting waiting) {
         this.site = site;
         this.business = business;
         this.waiting = waiting;
-        client = openClient();
+        client = openClient(addresses());
     }
 
-    private HostClient openClient() {
+    private HostClient openClient(List<String> addresses) {
         return HostClient.builder()
-                .addresses(addresses())
+                .addresses(addresses)
                 .requestTimeout(requestTimeout())
                 .open(site.world());
     }
@@ -84,6 +85,11 @@ final class Fleet implements AutoCloseable {
     /** Sets what hosts run from their next {@link #restart} on. */
     void setRelease(Release next) {
         release = next;
+        hadMistake |= next.mistake() != 0;
+    }
+
+    boolean hadMistake() {
+        return hadMistake;
     }
 
     void addSkip(String entry) {
@@ -120,23 +126,37 @@ final class Fleet implements AutoCloseable {
         site.note("machine " + machine + " starts " + deployed + ", and skips " + skipped);
         site.start(
                 machine,
-                world -> {
-                    RaftHostBuilder builder = RaftHost.builder()
-                            .raftAddress(site.address(machine))
-                            .dataDirectory(site.directory(machine))
-                            .segmentBytes(1 << 18)
-                            .tickInterval(site.tick())
-                            .heartbeatTicks(3)
-                            .requestTimeout(requestTimeout())
-                            .applicationVersion(deployed.version());
-                    skipped.forEach(builder::skipEntry);
-                    business.configure(builder, deployed);
-                    return mode.apply(builder).start(world);
-                },
+                world -> mode.apply(builder(machine, deployed, skipped)).start(world),
                 (replica, started) -> {
                     replicas.put(new Place(machine, replica.group()), replica);
                     business.onReplica(replica, started, damaged.contains(replica));
                 });
+    }
+
+    private RaftHostBuilder builder(int machine, Release deployed, List<String> skipped) {
+        RaftHostBuilder builder = RaftHost.builder()
+                .raftAddress(site.address(machine))
+                .dataDirectory(site.directory(machine))
+                .segmentBytes(1 << 18)
+                .tickInterval(site.tick())
+                .heartbeatTicks(3)
+                .requestTimeout(requestTimeout())
+                .applicationVersion(deployed.version());
+        skipped.forEach(builder::skipEntry);
+        business.configure(builder, deployed);
+        return builder;
+    }
+
+    /** Runs a release on the first machine alone, without clients or the audit. Returns its groups' status, and gives that cluster up. */
+    List<GroupStatus> tryAlone(Release tried) {
+        replaceClient(List.of(site.address(1)));
+        site.start(0, world -> builder(0, tried, skips).bootstrap().start(world), (replica, started) -> {});
+        waiting.call("the start of machine 0", () -> site.within(0, RaftHost::id));
+        waiting.pause(30);
+        HostStatus status = waiting.call("the status of machine 0", () -> site.within(0, host -> host.status()));
+        waiting.get(site.stop(0));
+        wipeAll();
+        return status.groups();
     }
 
     void restart(int machine) {
@@ -160,8 +180,12 @@ final class Fleet implements AutoCloseable {
     void wipeAll() {
         machines().forEach(site::wipe);
         damaged.clear();
+        replaceClient(addresses());
+    }
+
+    private void replaceClient(List<String> addresses) {
         HostClient old = client;
-        client = openClient();
+        client = openClient(addresses);
         old.close();
     }
 

@@ -128,13 +128,13 @@ record Restores(
 
     private boolean foundFrom(Backup backup, boolean publishes) {
         giveUpCluster(backup);
+        // Otherwise the backup may have entries that its replica had not checked, or had disagreed with.
+        if (backup.isOfOneMoment() && !fleet.hadMistake()) {
+            tryMistake(backup);
+        }
         announce(backup, publishes);
         StoppedHost.Source source = StoppedHost.Source.host(backup.in()).onLastEvent(business.reports()::onLastEvent);
-        try {
-            StoppedHost.restore(site.directory(0), site.offline(0), publishes ? source.publishing() : source);
-        } catch (IOException | StartException | StorageException e) {
-            throw new Violation(Invariant.BACKUP_COMPLETE, "a backup cannot be restored: " + e, e);
-        }
+        restoreFirstHost(publishes ? source.publishing() : source);
         fleet.start(0, RaftHostBuilder::bootstrap);
         fleet.awaitReady(0);
         fleet.machines().stream().skip(1).forEach(machine -> fleet.join(machine, 0));
@@ -142,6 +142,24 @@ record Restores(
         awaitGroups();
         groups.names().forEach(business.reports()::afterChange);
         return true;
+    }
+
+    /** A release with other effects and the same version must stop wherever it contradicts the backup. */
+    private void tryMistake(Backup backup) {
+        restoreFirstHost(StoppedHost.Source.host(backup.in()));
+        Release right = fleet.release();
+        Waiting.requireNone(fleet.tryAlone(new Release(right.version(), 1, right.fixedBugs())).stream()
+                .filter(group -> group.warnings().toString().contains(Deployments.DIFFERENCE))
+                .map(group -> "a changed release has rewritten the restored past of " + group.name())
+                .toList());
+    }
+
+    private void restoreFirstHost(StoppedHost.Source source) {
+        try {
+            StoppedHost.restore(site.directory(0), site.offline(0), source);
+        } catch (IOException | StartException | StorageException e) {
+            throw new Violation(Invariant.BACKUP_COMPLETE, "a backup cannot be restored: " + e, e);
+        }
     }
 
     private void giveUpCluster(Backup backup) {
