@@ -84,10 +84,10 @@
     <nullaway.version>0.14.4</nullaway.version>
     <checkstyle.version>11.0.0</checkstyle.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
-    <!-- The JVMs of the tests live for seconds, in which a simple collector and a simple compiler cost least. -->
-    <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</coracle.test.jvm>
+    <!-- The JVMs of the tests live for seconds, in which a simple collector and a simple compiler cost least. The sizes spare them full collections while they load classes. -->
+    <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</coracle.test.jvm>
     <!-- The same for the long tests. Modules whose tests compute for minutes choose the optimizing compiler. -->
-    <coracle.test.jvm.long>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</coracle.test.jvm.long>
+    <coracle.test.jvm.long>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</coracle.test.jvm.long>
     <!-- More options for them; empty unless a profile below sets it. -->
     <coracle.test.jvm.options/>
     <!-- How many JVMs run the test classes of a module. Three modules are built at a time, and each JVM costs seconds of warm-up. -->
@@ -394,8 +394,6 @@
       <id>long</id>
       <properties>
         <coracle.test.groups>long</coracle.test.groups>
-        <!-- Those that compute use the whole machine. -->
-        <coracle.test.forks.alone>1</coracle.test.forks.alone>
         <coracle.test.jvm>${coracle.test.jvm.long}</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
@@ -403,7 +401,8 @@
 
     <!--
       The long tests that only compute: `mvn -Pbackground verify -pl coracle-testkit -am`. Each planted bug loads the
-      project's classes anew and runs them for seconds, so the optimizing compiler would double the processor time.
+      project's classes anew and runs them for seconds, so the optimizing compiler would double the processor time. The other
+      tests have verified those classes.
     -->
     <profile>
       <id>background</id>
@@ -411,7 +410,7 @@
         <coracle.test.groups>background</coracle.test.groups>
         <coracle.test.forks.alone>1</coracle.test.forks.alone>
         <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
-        <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</coracle.test.jvm>
+        <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
     </profile>

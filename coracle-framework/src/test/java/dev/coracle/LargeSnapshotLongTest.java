@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A snapshot of a gibibyte, from a member's state to another one's, in two processes with little memory. */
+/** A snapshot of 256 MiB, or 1 GiB with {@code -Dcoracle.large}, from a member's state to another one's, in two processes with little memory. */
 @Tag("long")
 class LargeSnapshotLongTest {
-    private static final long SNAPSHOT_BYTES = 1L << 30;
+    private static final long SNAPSHOT_BYTES = Boolean.getBoolean("coracle.large") ? 1L << 30 : 256L << 20;
 
     /** Two snapshots, logs, and some room for others. */
     private static final long NEEDED_BYTES = 4 * SNAPSHOT_BYTES;
@@ -64,7 +64,7 @@ class LargeSnapshotLongTest {
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    void aGibibyteMovesWithinA64MebibyteHeap() throws Exception {
+    void aSnapshotMovesThatIsFarLargerThanTheHeaps() throws Exception {
         long usable = Files.getFileStore(root).getUsableSpace();
         assumeTrue(usable >= NEEDED_BYTES, () -> root + " has " + usable + " bytes left, this takes " + NEEDED_BYTES);
         Process sender = start("sender");

@@ -30,16 +30,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A program that writes a log of two gigabytes, or opens it and serves it whole: as a store, and as a node to a follower
+ * A program that writes a large log, or opens it and serves it whole: as a store, and as a node to a follower
  * that has nothing. It is the test's child, with a small heap. An entry's data begin with its index and are of a length
  * that the index decides.
  */
 final class LargeLog {
     /** How much is written, in bytes of data. */
-    static final long BYTES = 2L << 30;
+    static final long BYTES = Boolean.getBoolean("coracle.large") ? 2L << 30 : 256L << 20;
 
-    private static final int SMALLEST = 4 << 10;
-    private static final int LARGEST = 64 << 10;
+    // The number of entries, for which the heap holds an index, is the same with both sizes.
+    private static final int SMALLEST = (int) (BYTES >> 19);
+    private static final int LARGEST = 16 * SMALLEST;
     private static final int BATCH_BYTES = 4 << 20;
     private static final int READ_BYTES = 1 << 20;
     private static final long NODE = 1;

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log of two gigabytes in processes whose heap has 64 MiB: written, opened, served, looked at. */
+/** A log of 256 MiB, or 2 GiB with {@code -Dcoracle.large}, in processes whose heap has 64 MiB: written, opened, served, looked at. */
 @Tag("long")
 class LargeLogTest {
-    private static final long NEEDED_BYTES = 3L << 30;
+    private static final long NEEDED_BYTES = LargeLog.BYTES + (1L << 30);
     private static final int READ_BYTES = 64 << 10;
     private static final int SHOWN_CHARACTERS = 120;
 
@@ -33,7 +33,7 @@ class LargeLogTest {
     }
 
     @Test
-    void aLogOfTwoGigabytesIsWrittenOpenedServedAndLookedAtInASmallHeap() throws Exception {
+    void aLargeLogIsWrittenOpenedServedAndLookedAtInASmallHeap() throws Exception {
         long free = Files.getFileStore(root).getUsableSpace();
         if (free < NEEDED_BYTES) {
             String reason =
@@ -66,6 +66,8 @@ class LargeLogTest {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx64m",
+                "-XX:TieredStopAtLevel=1",
+                "-Dcoracle.large=" + Boolean.getBoolean("coracle.large"),
                 "-XX:+ExitOnOutOfMemoryError",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -76,7 +78,10 @@ class LargeLogTest {
         processes.add(process);
         List<String> lines = readLines(process.getInputStream());
         int status = process.waitFor();
-        System.out.printf("%s: %,d ms%n", command.subList(5, command.size()), (System.nanoTime() - begin) / 1_000_000);
+        System.out.printf(
+                "%s: %,d ms%n",
+                command.subList(command.indexOf(program.getName()), command.size()),
+                (System.nanoTime() - begin) / 1_000_000);
         lines.stream().limit(5).forEach(line -> System.out.println("    " + line));
         assertThat(status).as(() -> String.join("\n", lines)).isZero();
         return lines;

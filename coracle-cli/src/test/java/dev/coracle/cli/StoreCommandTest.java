@@ -115,6 +115,7 @@ class StoreCommandTest {
     void servesJavaEtcdAndMetricsUntilItIsTold() throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Main.class.getName(),

@@ -7,6 +7,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A client with the default settings that holds a lock, and all the time writes a key and waits for its watch to report that.
@@ -39,6 +40,7 @@ final class Bystander implements AutoCloseable {
     private void writeAndListen() {
         try {
             for (boolean last = false; !last; ) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // Only limits the rate.
                 last = closing;
                 long revision = write();
                 assertThat(heard.poll(1, TimeUnit.MINUTES))

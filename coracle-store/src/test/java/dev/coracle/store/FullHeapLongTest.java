@@ -18,6 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,16 +100,16 @@ class FullHeapLongTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {SERIAL, G1})
-    void aFullFollowerReceivesASnapshot(String options) throws Exception {
-        Shape shape = options.equals(SERIAL) ? Shape.WITH_TTL : Shape.HUMONGOUS;
+    /** The next test does this with many small keys, under both collectors. */
+    @Test
+    void aFollowerThatIsFullOfLargeValuesReceivesASnapshot() throws Exception {
+        Shape shape = Shape.HUMONGOUS;
         try (Store store = PATIENT.start(member -> member.raftAddress("127.0.0.1:0")
                 .dataDirectory(root.resolve("leader"))
                 .catchUpEntries(1))) {
             Raft<?, ?, ?> leader = store.member().orElseThrow();
             String[] follower = {root.resolve("follower").toString(), leader.raftAddress()};
-            start(options, follower);
+            start(G1, follower);
             int batches = fill(store, shape, 0);
             awaitFollower(leader);
             stopFollower();
@@ -117,7 +118,7 @@ class FullHeapLongTest {
                 store.keys().txn(shape.batch(i, 0)).join();
             }
             long snapshot = leader.snapshot().join();
-            start(options, follower);
+            start(G1, follower);
             awaitFollower(leader);
             assertThat(leader.reports().join().get(1).snapshotIndex()).isGreaterThanOrEqualTo(snapshot);
             assertThat(store.capacity().orElseThrow().growthRefused()).isTrue();

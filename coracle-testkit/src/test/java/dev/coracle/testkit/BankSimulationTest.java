@@ -30,6 +30,7 @@ class BankSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void everyOperationTakesPlace() {
         List<String> expected =
                 Stream.of(Operation.values()).map(Operation::name).toList();

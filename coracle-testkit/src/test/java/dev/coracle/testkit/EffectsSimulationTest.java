@@ -38,6 +38,7 @@ class EffectsSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void everyCallOccursDuringTheFaults() {
         Set<String> calls = new TreeSet<>();
         for (long seed = 2; seed <= LONG_SEEDS || (seed <= MAX_SEEDS && !calls.containsAll(CALLS)); seed++) {

@@ -40,6 +40,7 @@ class HostSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void someOperationsOfASeedHappenWithoutTheOthers() {
         SeedReport none = ALL.only("", "").run(1);
         SeedReport some = ALL.only("", "0-4,60-64").run(1);
@@ -50,6 +51,7 @@ class HostSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void everyPublicCallAndEveryFaultOfHostsOccurs() {
         List<String> expected = PublicCalls.of(RaftHost.class, HostClient.class);
         // The simulations of placement and of effects make these.

@@ -142,6 +142,7 @@ class OwnDiskMachineTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void aCorrectMachinePassesOnHosts() {
         assertThat(Simulation.ofHosts(() -> workload("none")).hosts(3).run(1).restored())
                 .isPositive();

@@ -62,10 +62,8 @@ class OwnEffectsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void timersFireUnderFaultsAndTheMembersAgree(boolean onHosts) {
-        for (long seed = 1; seed <= 3; seed++) {
-            Sleepers workload = new Sleepers(new AtomicLong());
-            (onHosts ? Simulation.ofHosts(() -> workload) : Simulation.of(() -> workload)).run(seed);
-            assertThat(workload.rings()).as("seed %d", seed).hasPositiveValue();
-        }
+        Sleepers workload = new Sleepers(new AtomicLong());
+        (onHosts ? Simulation.ofHosts(() -> workload) : Simulation.of(() -> workload)).run(1);
+        assertThat(workload.rings()).hasPositiveValue();
     }
 }

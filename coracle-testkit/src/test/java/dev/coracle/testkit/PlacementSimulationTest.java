@@ -40,6 +40,7 @@ class PlacementSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void everyCallOccursAndASeedRepeatsItsRun() {
         Set<String> calls = new TreeSet<>();
         for (long seed = 1; seed <= MAX_SEEDS && (seed <= 3 || !calls.containsAll(CALLS)); seed++) {

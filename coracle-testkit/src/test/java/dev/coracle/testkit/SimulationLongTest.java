@@ -3,7 +3,6 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
-import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -12,24 +11,22 @@ import org.junit.jupiter.api.Test;
 
 /** Like {@link SimulationTest}, but with more seeds. {@code coracle simulate} runs any other seed. */
 @Tag("long")
+@Tag("background")
 class SimulationLongTest {
     private static final int SEEDS_AT_ONCE = 10;
 
     /** Every fault must have occurred within so many seeds. */
     private static final int SEEDS_FOR_ALL_FAULTS = 200;
 
-    /** After this time seeds go on only until every fault has occurred, which limits the test on a slow machine. */
-    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 40));
-
     @Test
     void clustersSurviveManySeeds() {
         Set<Fault> all = EnumSet.complementOf(EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_GROUPS));
-        assertThat(run(false, FIXED.multipliedBy(2).dividedBy(3), all)).isEqualTo(all);
+        assertThat(run(false, 30, all)).isEqualTo(all);
     }
 
     @Test
     void clustersOnDiskSurviveManySeeds() {
-        assertThat(run(true, FIXED.dividedBy(3), CheckpointFaults.ALL)).containsAll(CheckpointFaults.ALL);
+        assertThat(run(true, 20, CheckpointFaults.ALL)).containsAll(CheckpointFaults.ALL);
     }
 
     /** The workload's state machine leaves its count out of snapshots, so some seeds fail. */
@@ -54,13 +51,11 @@ class SimulationLongTest {
         throw new AssertionError("no seed fails");
     }
 
-    /** Returns the faults that have occurred. */
-    private static Set<Fault> run(boolean onDisk, Duration time, Set<Fault> wanted) {
-        long begin = System.nanoTime();
+    /** Runs so many seeds, and more while a wanted fault is missing. Returns the faults that have occurred. */
+    private static Set<Fault> run(boolean onDisk, int seeds, Set<Fault> wanted) {
         Set<Fault> occurred = EnumSet.noneOf(Fault.class);
         long done = 0;
-        while (System.nanoTime() - begin < time.toNanos()
-                || (!occurred.containsAll(wanted) && done < SEEDS_FOR_ALL_FAULTS)) {
+        while (done < seeds || (!occurred.containsAll(wanted) && done < SEEDS_FOR_ALL_FAULTS)) {
             AtomicLong last = new AtomicLong(done);
             long end = done + SEEDS_AT_ONCE;
             SeedRange.Sum sum = SeedRange.run(onDisk, () -> {
