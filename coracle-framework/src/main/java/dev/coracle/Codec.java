@@ -7,6 +7,8 @@ import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.PlainCodec;
 import dev.coracle.internal.records.RecordCodec;
+import dev.coracle.internal.records.TypeCodec;
+import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -64,6 +66,19 @@ public interface Codec<T extends @Nullable Object> {
     interface LenientForResults<T extends @Nullable Object> extends Codec<T> {
         /** Like {@link #decode}, for the caller of a command or a query. */
         T decodeResult(byte[] bytes);
+    }
+
+    /**
+     * A codec that can describe its types, so that an earlier version can pass over new components anywhere in a result.
+     *
+     * @param <T> the values
+     */
+    interface Shaped<T extends @Nullable Object> extends LenientForResults<T> {
+        /** The description. Equal types have equal bytes. */
+        byte[] shape();
+
+        /** Decodes a result that a codec with another {@link #shape} has written. */
+        T decodeResult(byte[] bytes, byte[] writersShape);
     }
 
     /** Texts, as UTF-8. Unpaired surrogates and bytes that are no UTF-8 are refused. */
@@ -255,5 +270,15 @@ public interface Codec<T extends @Nullable Object> {
      */
     static <T> Codec<T> records(Class<T> type) {
         return new RecordCodec<>(type);
+    }
+
+    /**
+     * The values, or {@code null}, of {@code Void} or of any reference type that a component of {@link #records} may have, such as {@code
+     * List<Booking>}. It has the same bytes and rules. This is for libraries that find types by reflection.
+     *
+     * @throws IllegalArgumentException if the type cannot be encoded
+     */
+    static Shaped<@Nullable Object> ofType(Type type) {
+        return new TypeCodec(type);
     }
 }

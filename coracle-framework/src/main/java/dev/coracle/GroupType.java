@@ -6,7 +6,9 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.TypeSettings;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -203,6 +205,19 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     /** Names the codec of the snapshots, as {@link RaftBuilder#stateCodec}. */
     public GroupType<C, R, S> stateCodec(Codec<?> value) {
         return with(builder -> builder.stateCodec(value));
+    }
+
+    /**
+     * Names a further codec whose bytes the groups keep, so that its types are checked at a start like those of the {@link #stateCodec}.
+     *
+     * @param role identifies it in later versions and in errors, such as {@code bookings}
+     */
+    public GroupType<C, R, S> namedCodec(String role, Codec<?> value) {
+        Settings<C, R, S> changed = type.template().copy();
+        Map<String, Codec<?>> all = new HashMap<>(changed.namedCodecs);
+        all.put("the " + role, value);
+        changed.namedCodecs = Map.copyOf(all);
+        return with(changed);
     }
 
     /** Allows a start after the types of {@link Codec#records} have changed, as {@link RaftBuilder#acceptCodecShape}. */

@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.base.HostAndPort;
@@ -347,6 +348,17 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      */
     public CompletableFuture<R> poll(C question, Duration timeout) {
         return commands.query(question, timeout, true);
+    }
+
+    /**
+     * Calls the leader's {@link DecidingStateMachine}. This is for libraries.
+     *
+     * @param timeout how long it may take, greater than 0; null for the request timeout
+     * @param reader turns the answer into the result, or into a failure by throwing a {@link RaftException}. It must not block
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> call(
+            C request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<R, T> reader) {
+        return commands.call(request, mode, timeout == null ? commands.timeout() : timeout, reader);
     }
 
     /** Opens a session, as {@link Raft#openSession} does. */

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -189,6 +190,9 @@ class WaitsInApplyTest {
                     entry("RaftClient.propose/2", () -> client.propose("x", PATIENCE)),
                     entry("RaftClient.query/1", () -> client.query("x")),
                     entry("RaftClient.query/2", () -> client.query("x", PATIENCE)),
+                    entry(
+                            "RaftClient.call/4",
+                            () -> client.call("x", DecidingStateMachine.Mode.QUERY, null, answer -> answer)),
                     entry("RaftClient.poll/2", () -> client.poll("x", PATIENCE)),
                     entry("RaftClient.openSession/0", () -> client.openSession().thenCompose(ClientSession::close)),
                     entry("ClusterClient.members/0", own::members),

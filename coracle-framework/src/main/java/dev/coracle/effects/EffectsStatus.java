@@ -19,6 +19,7 @@ import java.util.List;
  * @param recorded whether the log records the effects, by which a changed application is detected. That needs level 8
  * @param refusedTimers how many commands of timers the member has refused since its start
  * @param gaps the gaps that the leader has found in this group's messages; empty on followers
+ * @param parked how many timers and messages of entities have failed, and wait to be repeated
  */
 public record EffectsStatus(
         boolean active,
@@ -32,7 +33,8 @@ public record EffectsStatus(
         boolean copyHeld,
         boolean recorded,
         long refusedTimers,
-        List<Gap> gaps) {
+        List<Gap> gaps,
+        long parked) {
     /** What a backlog consists of. */
     public enum Kind {
         /** The events of a topic. */
@@ -72,6 +74,6 @@ public record EffectsStatus(
             long keys,
             long returned,
             List<Usage> usage) {
-        this(active, publishersHeld, backlogs, timers, overdue, keys, returned, usage, false, false, 0, List.of());
+        this(active, publishersHeld, backlogs, timers, overdue, keys, returned, usage, false, false, 0, List.of(), 0);
     }
 }

@@ -5,6 +5,7 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RequestObserver;
 import dev.coracle.SessionId;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.state.EffectEntry;
@@ -151,6 +152,29 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return bytes.length > options.maxEntryBytes
                 ? requests.failed(RequestObserver.Kind.QUERY, requests.exception(tooLarge("command", bytes.length)))
                 : requests.send(route, new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
+    }
+
+    /** Makes a call to a {@link DecidingStateMachine}. */
+    public <T extends @Nullable Object> CompletableFuture<T> call(
+            C request, DecidingStateMachine.Mode mode, Duration timeout, Function<R, T> reader) {
+        byte[] bytes = options.commands.encode(request);
+        boolean reads = mode == DecidingStateMachine.Mode.QUERY;
+        if (bytes.length > options.maxEntryBytes) {
+            return requests.failed(
+                    reads ? RequestObserver.Kind.QUERY : RequestObserver.Kind.COMMAND,
+                    requests.exception(tooLarge("command", bytes.length)));
+        }
+        long deadlineNanos = requests.deadline(timeout);
+        Promise<T> promise = requests.newPromise();
+        PendingRequests.Request<T> pending =
+                reads ? requests.newRead(promise, bytes.length) : requests.newCommand(promise, bytes.length);
+        if (pending.tryAdmit()) {
+            LeaderTask<R> task = reads
+                    ? new QueryTask<>(bytes, options.results, null, false)
+                    : new CallTask<>(bytes, mode, options.results, null);
+            new ReadingReply<>(requests.route(), task, deadlineNanos, reader, pending).begin();
+        }
+        return promise;
     }
 
     /** The reason why a command must not enter the log, or null if it is valid. */

@@ -35,7 +35,12 @@ public record QueryTask<R extends @Nullable Object>(
                         + " another thread with queryAsync");
     }
 
-    /** Whether a member says that this query keeps its state machine busy. */
+    @Override
+    public boolean isRepeatedAsQuery() {
+        return true;
+    }
+
+    @Override
     public boolean isSlowAt(MemberList member) {
         return member.slowQuery() == MemberList.fingerprint(query);
     }

@@ -68,7 +68,7 @@ public final class ShapeFile {
         if (settings.inMemory) {
             return;
         }
-        Shape shape = Shape.of(settings.commands, settings.results, settings.stateCodec, topicsOf(settings));
+        Shape shape = Shape.of(settings.commands, settings.results, settings.stateCodec, furtherCodecsOf(settings));
         try {
             Shape stored = disk.exists(path) ? read() : new Shape(List.of(), List.of());
             if (shape.equals(stored)) {
@@ -85,13 +85,13 @@ public final class ShapeFile {
     }
 
     /** Pending events outlive a deployment. On a host, any type with effects may have those of any topic. */
-    private static Map<String, Codec<?>> topicsOf(Settings<?, ?, ?> settings) {
-        Map<String, Codec<?>> topics = new HashMap<>();
+    private static Map<String, Codec<?>> furtherCodecsOf(Settings<?, ?, ?> settings) {
+        Map<String, Codec<?>> codecs = new HashMap<>(settings.namedCodecs);
         if (settings.hasEffects()) {
-            settings.publishers.forEach(
-                    (name, publisher) -> topics.put(name, publisher.topic().codec()));
+            settings.publishers.forEach((name, publisher) ->
+                    codecs.put("topic " + name, publisher.topic().codec()));
         }
-        return topics;
+        return codecs;
     }
 
     /** Stores the checked shape. Called just before the node runs, so that a start that fails earlier leaves no trace. */

@@ -93,7 +93,7 @@ final class DeclaredGroups implements KnownTypes {
     }
 
     private static Shape shapeOf(Settings<?, ?, ?> settings) {
-        return Shape.of(settings.commands, settings.results, settings.stateCodec);
+        return Shape.of(settings.commands, settings.results, settings.stateCodec, settings.namedCodecs);
     }
 
     private GroupPlan plan(TypeSettings<?, ?, ?> type, String group) {

@@ -1,16 +1,19 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Usage;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.GroupIdentity;
 import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Admission;
+import dev.coracle.internal.effects.leader.ApplierProbe;
 import dev.coracle.internal.effects.leader.BeginPolicy;
 import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.effects.leader.ClockHandover;
 import dev.coracle.internal.effects.leader.ClockPeers;
 import dev.coracle.internal.effects.leader.Closure;
 import dev.coracle.internal.effects.leader.Control;
+import dev.coracle.internal.effects.leader.DecisionLoop;
 import dev.coracle.internal.effects.leader.DigestLogger;
 import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.effects.leader.EffectReport;
@@ -35,6 +38,7 @@ import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.version.VersionGate;
 import java.util.List;
 import java.util.function.Supplier;
@@ -46,8 +50,12 @@ public final class GroupEffects implements AutoCloseable {
     final Admission admission;
     final AddressBook addresses;
     final MessageIntake<?> intake;
-    final EffectLoop work;
+    private final EffectLoop work;
     final ClockCheck clocks;
+
+    /** Null unless the machine is a {@link DecidingStateMachine}. */
+    private final @Nullable DecisionLoop<?, ?> decisions;
+
     private final EffectState state;
     private final Limits limits;
     private final EffectThread worker;
@@ -55,10 +63,11 @@ public final class GroupEffects implements AutoCloseable {
 
     private final Control control;
 
-    GroupEffects(
-            Settings<?, ?, ?> settings,
+    <C, R extends @Nullable Object> GroupEffects(
+            Settings<C, R, ?> settings,
             EffectRules<?, ?> rules,
             Supplier<Version> logged,
+            CommandTracker tracker,
             MemberResources resources,
             NodeSlot node,
             GroupContext context,
@@ -99,7 +108,32 @@ public final class GroupEffects implements AutoCloseable {
                 new KeyExpiry(state, proposals, worker),
                 proposals,
                 worker);
-        report = new EffectReport(state, limits, dispatcher, proposals, gaps, settings.group, identity.clusterId());
+        DecidingStateMachine<C, R> deciding = settings.deciding();
+        report = new EffectReport(
+                state,
+                limits,
+                dispatcher,
+                proposals,
+                gaps,
+                deciding == null ? () -> 0 : deciding::parked,
+                settings.group,
+                identity.clusterId());
+        decisions = deciding == null
+                ? null
+                : new DecisionLoop<>(
+                        deciding,
+                        settings,
+                        new DecisionLoop.Conditions(
+                                beginPolicy,
+                                closure,
+                                limits,
+                                report,
+                                () -> logged.get().max(gate.required()).application(),
+                                new ApplierProbe(view::members, context.caller(), proposals)),
+                        tracker,
+                        proposals,
+                        worker,
+                        resources.lifecycle::fail);
         clocks = new ClockCheck(
                 proposals,
                 new ClockPeers(
@@ -108,7 +142,7 @@ public final class GroupEffects implements AutoCloseable {
                         context.hostContext().map(hosts -> new ClockPeers.Hosts(hosts.contacts(), hosts.caller()))),
                 resources.timer,
                 new ClockHandover(tasks, resources.log),
-                work::wake);
+                this::onClockChecked);
         clock.checkBy(clocks::begin);
         admission = new Admission(
                 state,
@@ -126,7 +160,12 @@ public final class GroupEffects implements AutoCloseable {
         KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
         state.onUnrecorded(work::wake);
         state.onChange(growthBytes -> {
-            pacer.onGrowth(growthBytes);
+            if (decisions == null) {
+                pacer.onGrowth(growthBytes);
+            } else {
+                // Its commands keep to the room that is left, and must not slow the intake of messages.
+                decisions.onChange();
+            }
             limits.account();
             keyAccounting.wake();
             if (state.isUsed()) {
@@ -134,6 +173,25 @@ public final class GroupEffects implements AutoCloseable {
             }
             work.onChange(state.sizes());
         });
+    }
+
+    private void onClockChecked() {
+        work.wake();
+        if (decisions != null) {
+            decisions.wake();
+        }
+    }
+
+    void onLeader(long leader, long term) {
+        work.onLeader(leader, term);
+        if (decisions != null) {
+            decisions.onLeader(leader, term);
+        }
+    }
+
+    @SuppressWarnings("unchecked") // The caller has the same settings.
+    <C, R extends @Nullable Object> @Nullable DecisionLoop<C, R> decisions() {
+        return (DecisionLoop<C, R>) decisions;
     }
 
     List<String> warnings() {
@@ -164,6 +222,9 @@ public final class GroupEffects implements AutoCloseable {
 
     @Override
     public void close() {
+        if (decisions != null) {
+            decisions.close();
+        }
         worker.close();
         limits.close();
     }

@@ -153,7 +153,16 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.isHost() ? RequestTraces.NONE : new RequestTraces(settings.requestObserver, settings.group));
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
         effects = new GroupEffects(
-                settings, rules, replica::required, resources, node, context, view, gate, this::taskContext);
+                settings,
+                rules,
+                replica::required,
+                replica.tracker(),
+                resources,
+                node,
+                context,
+                view,
+                gate,
+                this::taskContext);
         commands = newCommands();
         queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
         reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
@@ -191,6 +200,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 route,
                 gate,
                 queries,
+                effects.<C, R>decisions(),
                 effects.intake,
                 effects.control());
         calls = new GroupCalls(
@@ -210,7 +220,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 context::protocol,
                 route,
                 queries,
-                effects.work,
+                effects,
                 joiners,
                 resources.listeners,
                 worker,

@@ -4,7 +4,6 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.MemberLog;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.leader.EffectLoop;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
 import dev.coracle.internal.membership.MembershipProtocol;
@@ -25,7 +24,7 @@ public final class GroupObserver implements RaftObserver {
     private final Supplier<MembershipProtocol> protocol;
     private final Route route;
     private final QueryRunner<?, ?> queries;
-    private final EffectLoop effects;
+    private final GroupEffects effects;
     private final PendingJoiners joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -41,7 +40,7 @@ public final class GroupObserver implements RaftObserver {
             Supplier<MembershipProtocol> protocol,
             Route route,
             QueryRunner<?, ?> queries,
-            EffectLoop effects,
+            GroupEffects effects,
             PendingJoiners joiners,
             ListenerNotifier listeners,
             World.Worker worker,

@@ -1,12 +1,14 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.command.AwaitLeaderTask;
+import dev.coracle.internal.command.CallTask;
 import dev.coracle.internal.command.CloseSessionTask;
 import dev.coracle.internal.command.KeyedProposeTask;
 import dev.coracle.internal.command.OpenSessionTask;
@@ -17,6 +19,7 @@ import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.ControlTask;
+import dev.coracle.internal.effects.leader.DecisionLoop;
 import dev.coracle.internal.effects.leader.DeliverTask;
 import dev.coracle.internal.effects.leader.InquiryTask;
 import dev.coracle.internal.effects.leader.MessageBatch;
@@ -83,6 +86,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
     private final MemberRoute route;
     private final VersionGate gate;
     private final QueryRunner<C, R> queries;
+    private final @Nullable DecisionLoop<C, R> decisions;
     private final MessageIntake<?> messages;
     private final Control effects;
 
@@ -94,6 +98,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             MemberRoute route,
             VersionGate gate,
             QueryRunner<C, R> queries,
+            @Nullable DecisionLoop<C, R> decisions,
             MessageIntake<?> messages,
             Control effects) {
         this.settings = settings;
@@ -104,6 +109,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
         this.route = route;
         this.gate = gate;
         this.queries = queries;
+        this.decisions = decisions;
         this.messages = messages;
         this.effects = effects;
     }
@@ -115,7 +121,8 @@ final class TaskHandler<C, R extends @Nullable Object> {
 
     /** See {@link QueryRunner#slowQuery}. */
     long slowQuery() {
-        return queries.slowQuery();
+        long call = decisions == null ? 0 : decisions.slowCall();
+        return call != 0 ? call : queries.slowQuery();
     }
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
@@ -193,6 +200,10 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case JOIN_TICKET -> ReserveIdTask.read(in);
             case JOIN -> JoinTask.read(in);
             case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
+            case CALL_MACHINE ->
+                new CallTask<>(in.rest(), DecidingStateMachine.Mode.SINGLE, settings.results, decisions);
+            case ADMINISTER_MACHINE ->
+                new CallTask<>(in.rest(), DecidingStateMachine.Mode.ADMINISTRATION, settings.results, decisions);
             case RESULT_SHAPE -> new ResultShapeTask(settings.results);
             case ANNOUNCE -> AnnounceTask.read(in);
             case REMOVE -> RemoveTask.read(in);

@@ -75,7 +75,7 @@ public final class Reads<S> {
             Function<? super S, ? extends T> query, Duration timeout, ReadRequest request) {
         long deadlineNanos = requests.deadline(timeout);
         Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> pending = requests.newRead(promise);
+        PendingRequests.Request<T> pending = requests.newRead(promise, 0);
         if (pending.tryAdmit()) {
             start(
                     request,

@@ -63,14 +63,14 @@ public record Shape(List<Part> codecs, List<Type> types) {
         return of(commands, results, state, Map.of());
     }
 
-    /** The same with the codecs of topics, by their names. Versions that do not check topics ignore those roles. */
+    /** The same with further codecs by their roles. Versions that do not know a role ignore it. */
     public static Shape of(
-            Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> topics) {
+            Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {
         ShapeBuilder builder = new ShapeBuilder()
                 .add("commands", commands)
                 .add("results", results)
                 .add("state", state);
-        new TreeMap<>(topics).forEach((name, codec) -> builder.add("topic " + name, codec));
+        new TreeMap<>(further).forEach(builder::add);
         return builder.build();
     }
 

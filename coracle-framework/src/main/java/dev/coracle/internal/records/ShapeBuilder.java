@@ -34,6 +34,9 @@ final class ShapeBuilder {
         if (codec instanceof RecordCodec<?> records) {
             return indexOf(JavaType.of(records.type()));
         }
+        if (codec instanceof TypeCodec any) {
+            return indexOf(any.type);
+        }
         if (codec instanceof NullableCodec<?> nullable) {
             return wrap(Shape.NULLABLE, describe(nullable.values()));
         }

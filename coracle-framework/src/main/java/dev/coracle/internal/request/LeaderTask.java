@@ -5,6 +5,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,16 @@ public interface LeaderTask<T extends @Nullable Object> {
 
     /** Whether the task changes nothing, so that the outcome of earlier tries does not matter. */
     default boolean isReadOnly() {
+        return false;
+    }
+
+    /** Whether the task runs the application's code on the leader alone, and so could harm one leader after the other. */
+    default boolean isRepeatedAsQuery() {
+        return false;
+    }
+
+    /** Whether a member says that such a task keeps its state machine busy. */
+    default boolean isSlowAt(MemberList member) {
         return false;
     }
 

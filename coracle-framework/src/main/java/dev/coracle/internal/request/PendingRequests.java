@@ -141,9 +141,12 @@ public final class PendingRequests {
         return new Request<>(promise, bytes, kind -> {}, null);
     }
 
-    public <T extends @Nullable Object> Request<T> newRead(Promise<T> promise) {
+    public <T extends @Nullable Object> Request<T> newRead(Promise<T> promise, int queryBytes) {
         return new Request<>(
-                promise, REQUEST_OVERHEAD_BYTES, countFailedRead, traces.start(RequestObserver.Kind.QUERY));
+                promise,
+                REQUEST_OVERHEAD_BYTES + queryBytes,
+                countFailedRead,
+                traces.start(RequestObserver.Kind.QUERY));
     }
 
     public <T extends @Nullable Object> Request<T> newCommand(Promise<T> promise, int commandBytes) {

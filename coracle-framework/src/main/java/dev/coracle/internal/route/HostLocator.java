@@ -4,7 +4,6 @@ import dev.coracle.Caller;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.ParkedAttempts;
 import dev.coracle.internal.rpc.Calls;
@@ -125,7 +124,7 @@ public abstract class HostLocator implements Locator {
         }
         // Only the replica that has a query knows whether it hangs there, and a relay would hide that replica. So a
         // query is relayed only to a leader that is certainly out of reach, and not merely gone.
-        boolean direct = attempt.task() instanceof QueryTask<?> && (host == leader || !isVouched(leader, nowNanos));
+        boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }
 

@@ -170,7 +170,7 @@ final class Try extends PendingCalls.Call {
             abandon(Failure.Kind.TIMED_OUT, "the state machine did not answer in time", attempt::failed);
             return;
         }
-        if (attempt.task() instanceof QueryTask<?> && !destination.relays()) {
+        if (attempt.task().isRepeatedAsQuery() && !destination.relays()) {
             target.ask();
         }
         if (nowNanos - sentNanos < Peer.PING_TICKS * Peer.TICK_NANOS) {
@@ -189,7 +189,7 @@ final class Try extends PendingCalls.Call {
     }
 
     private Request request() {
-        if (attempt.task() instanceof QueryTask<?>) {
+        if (attempt.task().isRepeatedAsQuery()) {
             return isSlow() ? Request.SLOW_QUERY : Request.QUERY;
         }
         return attempt.task().isIdempotent() ? Request.IDEMPOTENT : Request.ONCE;
@@ -201,8 +201,7 @@ final class Try extends PendingCalls.Call {
         return report != null
                 && report.list().slowQuery() != 0
                 && sentNanos - report.askedNanos() < RECENT_NANOS
-                && attempt.task() instanceof QueryTask<?> query
-                && query.isSlowAt(report.list());
+                && attempt.task().isSlowAt(report.list());
     }
 
     private Contact contact() {
@@ -236,7 +235,7 @@ final class Try extends PendingCalls.Call {
                 route.lostAt.put(attempt, destination.leader());
             }
             attempt.failed(failure);
-        } else if (request == Request.SLOW_QUERY) {
+        } else if (request == Request.SLOW_QUERY && attempt.task().isReadOnly()) {
             attempt.giveUp(QueryTask.notRepeated("was keeping " + where() + " busy when that member failed"));
         } else if (request == Request.QUERY) {
             String reason = route.sender.repeatsLostQueries()

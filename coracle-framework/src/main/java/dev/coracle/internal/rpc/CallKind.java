@@ -180,6 +180,12 @@ public enum CallKind {
     /** Tells or asks when the last backup was completed; see {@code BackupRecorder}. */
     LAST_BACKUP(127, Role.ADMINISTRATOR, Purpose.OPERATION),
 
+    /** A call to the leader's {@code DecidingStateMachine}, which decodes it on the applier. */
+    CALL_MACHINE(84, Role.CLIENT, Purpose.STATE_ACCESS),
+
+    /** The same from an operator. */
+    ADMINISTER_MACHINE(85, Role.ADMINISTRATOR, Purpose.OPERATION),
+
     /** Stands for every number that this version does not know. Never sent. */
     UNKNOWN(0, Role.MEMBER, Purpose.OPERATION);
 

@@ -10,6 +10,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.node.StorageObserver;
@@ -67,6 +68,9 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     /** The codec of the machine's snapshots; null if it is unknown. */
     public @Nullable Codec<?> stateCodec;
+
+    /** Further codecs whose shapes are checked, by their roles. Immutable, since copies of the settings share it. */
+    public Map<String, Codec<?>> namedCodecs = Map.of();
 
     /** The id of a shape that is adopted despite forbidden changes. */
     public @Nullable String acceptCodecShape;
@@ -267,6 +271,12 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** Tells whether the machine's commands have effects. */
     public boolean hasEffects() {
         return machine instanceof ActiveStateMachine;
+    }
+
+    /** The machine, if only its leader proposes commands. */
+    public @Nullable DecidingStateMachine<C, R> deciding() {
+        StateMachine<C, R> own = machine;
+        return own instanceof DecidingStateMachine<C, R> deciding ? deciding : null;
     }
 
     /** The most bytes of a command in the log. The framework's own commands are small, and must fit too. */

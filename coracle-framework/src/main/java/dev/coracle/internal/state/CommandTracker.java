@@ -2,6 +2,7 @@ package dev.coracle.internal.state;
 
 import dev.coracle.CommandRefusedException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the command that the applier is working on, to diagnose mistakes of the application. */
@@ -25,6 +26,16 @@ public final class CommandTracker {
     /** Makes each applying thread note this tracker. Called before the node runs. */
     public void noteIn(ThreadLocal<CommandTracker> shared) {
         lastUsed = shared;
+    }
+
+    /** Runs code that occupies the applier as a command does, and so must not wait for requests either. */
+    public <T> T asApply(Supplier<T> code) {
+        begin(lastIndex());
+        try {
+            return code.get();
+        } finally {
+            end();
+        }
     }
 
     void begin(long index) {

@@ -52,6 +52,8 @@ class CallKindTest {
             81 DELIVER member command settled
             82 EFFECTS administrator essential
             83 TIME member essential
+            84 CALL_MACHINE client state settled
+            85 ADMINISTER_MACHINE administrator essential
             90 HOST_PROFILE member essential
             91 PLACEMENT administrator essential
             92 MOVE_REPLICA administrator essential

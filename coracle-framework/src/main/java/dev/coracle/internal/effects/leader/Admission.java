@@ -26,6 +26,7 @@ public final class Admission implements CommandGate {
     private final EntryClock clock;
     private final long keepKeysMillis;
     private final boolean isNative;
+    private final boolean leaderDecides;
 
     /** The node's own limit is higher on hosts, to leave room for messages. */
     private final int maxProposalBytes;
@@ -50,6 +51,7 @@ public final class Admission implements CommandGate {
         clock = proposals.clock();
         keepKeysMillis = settings.keepKeys.toMillis();
         isNative = format instanceof NativeFormat;
+        leaderDecides = settings.deciding() != null;
         maxProposalBytes =
                 settings.group.isEmpty() ? Integer.MAX_VALUE : settings.maxCommandBytes() + format.overheadBytes();
     }
@@ -57,7 +59,10 @@ public final class Admission implements CommandGate {
     @Override
     public void pass(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose) {
         int bytes = data.length + Long.BYTES;
-        if (bytes > maxProposalBytes) {
+        if (leaderDecides) {
+            reply.failed(
+                    Replies.refused("only the leader of this group proposes commands; use the client of its library"));
+        } else if (bytes > maxProposalBytes) {
             reply.failed(Replies.failure(
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** Describes a group's pending effects: for the status, its warnings and the refusal of commands. Thread-safe, and never blocks. */
 public final class EffectReport {
@@ -29,6 +30,7 @@ public final class EffectReport {
     private final OutboxDispatcher dispatcher;
     private final Proposals proposals;
     private final Gaps gaps;
+    private final LongSupplier parked;
     private final String group;
     private final long clusterId;
 
@@ -38,9 +40,11 @@ public final class EffectReport {
             OutboxDispatcher dispatcher,
             Proposals proposals,
             Gaps gaps,
+            LongSupplier parked,
             String group,
             long clusterId) {
         this.gaps = gaps;
+        this.parked = parked;
         this.group = group;
         this.state = state;
         this.limits = limits;
@@ -76,10 +80,11 @@ public final class EffectReport {
                 isCopyHeld(),
                 state.isRecording(),
                 counts.refusedTimers(),
-                gaps());
+                gaps(),
+                parked.getAsLong());
     }
 
-    private boolean isCopyHeld() {
+    boolean isCopyHeld() {
         return state.origin().isUnreleasedCopy(group, clusterId);
     }
 
@@ -138,7 +143,11 @@ public final class EffectReport {
                                     ? ", and waits until fewer events and messages are pending"
                                     : ""));
         }
-        for (Limits.Part part : List.of(limits.backlog, limits.timers)) {
+        if (parked.getAsLong() > 0) {
+            warnings.add("timers or messages have failed, and are parked: " + parked.getAsLong()
+                    + ". They are repeated with growing pauses; deploy a fix, or discard them");
+        }
+        for (Limits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
             if (part.fill() >= WARNING_FILL) {
                 warnings.add(part.describe()
                         + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));

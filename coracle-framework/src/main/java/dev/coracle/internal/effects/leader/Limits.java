@@ -2,6 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Heap;
 import dev.coracle.Usage;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.GroupBudgets.EffectBudget;
 import dev.coracle.internal.settings.Settings;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * bounds what is in flight. Thread-safe.
  */
 public final class Limits implements AutoCloseable {
+    /** The name of the {@link Usage} of a deciding machine's stored messages. */
+    public static final String RECEIVED = "received messages";
+
     /** What each part may always take on a host. It also spares small groups the lock of the host's budget. */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
@@ -41,7 +45,7 @@ public final class Limits implements AutoCloseable {
         }
     }
 
-    /** One of the three. */
+    /** Something that has a limit. */
     final class Part {
         private final String name;
         private final ToLongFunction<EffectState.Sizes> size;
@@ -98,6 +102,10 @@ public final class Limits implements AutoCloseable {
             return ceiling > 0 && usedBytes() >= ceiling;
         }
 
+        long roomBytes() {
+            return isFull() ? 0 : Math.max(1, limitBytes() - usedBytes());
+        }
+
         /** 1 at the limit. */
         double fill() {
             return (double) usedBytes() / limitBytes();
@@ -140,6 +148,11 @@ public final class Limits implements AutoCloseable {
     final Part backlog;
     final Part timers;
     final Part keys;
+
+    /** The messages that a deciding machine has stored. They have the limit of the backlog, but take nothing from its budget. */
+    final Part received;
+
+    private final boolean decides;
     private final EffectState state;
     private final long givenBytes;
     private final long heapBytes;
@@ -159,6 +172,9 @@ public final class Limits implements AutoCloseable {
         timers = new Part("timers", EffectState.Sizes::timers, new Charge(settings, EffectBudget.TIMERS));
         keys = new Part("keys", EffectState.Sizes::keys, new Charge(settings, EffectBudget.UNEXPIRED_KEYS));
         allKeys = new Charge(settings, EffectBudget.ALL_KEYS);
+        DecidingStateMachine<?, ?> deciding = settings.deciding();
+        decides = deciding != null;
+        received = new Part(RECEIVED, sizes -> deciding == null ? 0 : deciding.receivedBytes(), backlog.charge);
     }
 
     /** Charges the host's budget. Called on the applier thread after each change. */
@@ -186,6 +202,9 @@ public final class Limits implements AutoCloseable {
     /** The part that keeps a command out; null if there is none. */
     @Nullable
     Part full(boolean needsRoom) {
+        if (received.isFull()) {
+            return received;
+        }
         return backlog.keepsOut(needsRoom) ? backlog : timers.keepsOut(needsRoom) ? timers : null;
     }
 
@@ -199,10 +218,13 @@ public final class Limits implements AutoCloseable {
 
     /** How full the group is for further commands: 1 at a limit. */
     double fill() {
-        return Math.max(backlog.fill(), timers.fill());
+        return Math.max(Math.max(backlog.fill(), timers.fill()), received.fill());
     }
 
     public List<Usage> usage() {
+        if (decides) {
+            return List.of(backlog.usage(), received.usage());
+        }
         return state.isUsed() ? List.of(backlog.usage(), timers.usage(), keys.usage()) : List.of();
     }
 

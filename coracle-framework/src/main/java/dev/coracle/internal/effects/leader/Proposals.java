@@ -21,6 +21,10 @@ public record Proposals(NodeSlot node, Timing timing, EntryClock clock) {
     }
 
     void propose(EffectEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+        propose(entry.encode(), deadlineNanos, reply);
+    }
+
+    void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
         RaftNode running = node.get();
         if (running == null) {
             reply.failed(node.notRunning());
@@ -29,7 +33,7 @@ public record Proposals(NodeSlot node, Timing timing, EntryClock clock) {
                     deadlineNanos,
                     reply,
                     timeMillis -> running.propose(
-                            entry.encode(), NativeFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
+                            data, NativeFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
         }
     }
 

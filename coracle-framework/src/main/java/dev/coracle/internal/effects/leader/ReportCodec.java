@@ -40,6 +40,9 @@ public final class ReportCodec {
         writeGaps(
                 status.gaps(),
                 out.bool(status.copyHeld()).bool(status.recorded()).int64(status.refusedTimers()));
+        if (status.parked() > 0) {
+            out.int64(status.parked());
+        }
     }
 
     static EffectsStatus readStatus(ByteReader in) throws MalformedException {
@@ -77,7 +80,8 @@ public final class ReportCodec {
                         in.bool("copyHeld"),
                         in.bool("recorded"),
                         in.int64("refusedTimers"),
-                        readGaps(in))
+                        readGaps(in),
+                        in.hasMore() ? in.int64("parked") : 0)
                 : new EffectsStatus(active, held, backlogs, timers, overdue, keys, returned, usage);
     }
 

@@ -5,8 +5,6 @@ import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.Item;
 import dev.coracle.node.Reply;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -19,9 +17,6 @@ public final class TimerFiring {
     private static final int MAX_IN_FLIGHT = 512;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The longest sleep. It bounds the delay when the clock is set forward, and the wake-ups that the worker holds. */
-    private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
-
     /** A timer with a longer name might not fit into an entry, and is fired as the first one. */
     private static final int MAX_NAME_BYTES = 1024;
 
@@ -32,8 +27,7 @@ public final class TimerFiring {
     private final Proposals proposals;
     private final EffectThread worker;
 
-    /** When the worker will wake up, by the monotonic clock; the earliest comes first. */
-    private final Deque<Long> ringsAtNanos = new ArrayDeque<>();
+    private final Alarm alarm;
 
     private boolean firing;
 
@@ -48,6 +42,7 @@ public final class TimerFiring {
         this.pacer = pacer;
         this.proposals = proposals;
         this.worker = worker;
+        alarm = new Alarm(proposals.timing(), worker);
     }
 
     /** @param again asks for another call */
@@ -60,10 +55,10 @@ public final class TimerFiring {
         }
         long nowMillis = proposals.nowMillis();
         if (firstMillis > nowMillis) {
-            ringIn(TimeUnit.MILLISECONDS.toNanos(Math.min(firstMillis - nowMillis, MAX_SLEEP_MILLIS)), again);
+            alarm.ringAt(firstMillis, nowMillis, again);
         } else if (limits.backlog.isFull() || closure.isComplete()) {
             // Either may end without any change in this group.
-            ringIn(proposals.timing().electionNanos(), again);
+            alarm.ringIn(proposals.timing().electionNanos(), again);
         } else {
             long knownIndex = state.recordedIndex();
             List<Item> due = state.dueTimers(nowMillis, (int) Math.max(1, Math.min(batchLimit, pacer.window())));
@@ -74,20 +69,6 @@ public final class TimerFiring {
                                 .toList(),
                         again);
             }
-        }
-    }
-
-    private void ringIn(long delayNanos, Runnable again) {
-        long atNanos = proposals.timing().nanoTime() + delayNanos;
-        // The calendar has only milliseconds, so the same timer gives slightly different wake-ups.
-        if (ringsAtNanos.isEmpty() || ringsAtNanos.getFirst() - atNanos > TimeUnit.MILLISECONDS.toNanos(1)) {
-            ringsAtNanos.addFirst(atNanos);
-            worker.schedule(
-                    () -> {
-                        ringsAtNanos.removeFirst();
-                        again.run();
-                    },
-                    delayNanos);
         }
     }
 

@@ -8,6 +8,7 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.effects.leader.EffectReport;
+import dev.coracle.internal.effects.leader.Limits;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -188,9 +189,14 @@ final class EffectDrain {
     private boolean isWaiting(ControlTask.Action step) {
         boolean isClosed = step == ControlTask.Action.CLOSE;
         return statuses.values().stream()
-                .anyMatch(status -> (!isClosed && !status.overdue().isZero())
+                .anyMatch(status -> (!isClosed
+                                && (!status.overdue().isZero() || (hasReceived(status) && !status.copyHeld())))
                         || status.backlogs().stream()
                                 .anyMatch(backlog -> canLeave(backlog, status) && !(isClosed && isInternal(backlog))));
+    }
+
+    private static boolean hasReceived(EffectsStatus status) {
+        return status.usage().stream().anyMatch(usage -> usage.name().equals(Limits.RECEIVED) && usage.usedBytes() > 0);
     }
 
     private static boolean canLeave(EffectsStatus.Backlog backlog, EffectsStatus status) {
@@ -228,7 +234,13 @@ final class EffectDrain {
 
     DeletionReport report(boolean existed) {
         Map<String, EffectsStatus> dropped = new TreeMap<>(statuses);
-        dropped.values().removeIf(status -> status.backlogs().isEmpty() && status.timers() == 0);
+        dropped.values()
+                .removeIf(status -> status.backlogs().isEmpty() && status.timers() == 0 && status.parked() == 0);
+        statuses.forEach((group, status) -> {
+            if (hasReceived(status)) {
+                problems.putIfAbsent(group, "it had not run all messages that it had received");
+            }
+        });
         return new DeletionReport(existed, dropped, problems);
     }
 }

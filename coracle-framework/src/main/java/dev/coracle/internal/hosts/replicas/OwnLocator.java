@@ -4,6 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.command.CallTask;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.effects.leader.ControlTask;
 import dev.coracle.internal.effects.leader.DeliverTask;
@@ -68,6 +69,7 @@ final class OwnLocator extends HostLocator {
     /** These lack the leader's parts until they are decoded there. */
     private static boolean isAlwaysEncoded(LeaderTask<?> task) {
         return task instanceof QueryTask<?>
+                || task instanceof CallTask<?>
                 || task instanceof DeliverTask
                 || task instanceof ControlTask
                 || task instanceof InquiryTask<?>;

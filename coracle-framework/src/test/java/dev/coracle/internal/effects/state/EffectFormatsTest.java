@@ -166,7 +166,8 @@ class EffectFormatsTest {
                 true,
                 true,
                 4,
-                gaps);
+                gaps,
+                5);
         byte[] deletion = ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
         assertThat(ReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
         assertThat(ReportCodec.decodeDeletion("a", new byte[] {1}).unanswered()).containsExactly("a");

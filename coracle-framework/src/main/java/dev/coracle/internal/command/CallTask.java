@@ -1,0 +1,90 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.Shape;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call to the leader's {@code DecidingStateMachine}.
+ *
+ * @param receiver null in a client, and if the machine takes no calls
+ */
+public record CallTask<R extends @Nullable Object>(
+        byte[] request, Mode mode, Codec<R> results, CallTask.@Nullable Receiver<R> receiver) implements LeaderTask<R> {
+    /** Takes calls on the leader. */
+    public interface Receiver<R extends @Nullable Object> {
+        void submit(CallTask<R> call, long deadlineNanos, Reply<R> reply);
+    }
+
+    @Override
+    public CallKind kind() {
+        return mode == Mode.ADMINISTRATION ? CallKind.ADMINISTER_MACHINE : CallKind.CALL_MACHINE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return mode == Mode.REPEATABLE;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return isIdempotent();
+    }
+
+    @Override
+    public boolean isRepeatedAsQuery() {
+        return isIdempotent();
+    }
+
+    @Override
+    public boolean isSlowAt(MemberList member) {
+        return isIdempotent() && member.slowQuery() == MemberList.fingerprint(request);
+    }
+
+    @Override
+    public boolean isBundled() {
+        return mode != Mode.ADMINISTRATION;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.rest(request);
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
+        if (receiver == null) {
+            reply.failed(
+                    Replies.refused(
+                            "the group takes no calls, since its machine is no DecidingStateMachine; propose a command instead"));
+        } else {
+            receiver.submit(this, deadlineNanos, reply);
+        }
+    }
+
+    @Override
+    public void writeResult(R result, ByteWriter out) {
+        TaskCodec.writeResult(result, results, out);
+    }
+
+    @Override
+    public R readResult(ByteReader in) throws MalformedException {
+        return readResult(in, null);
+    }
+
+    @Override
+    public R readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
+        return TaskCodec.readResult(in, results, written);
+    }
+}

@@ -1,0 +1,62 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.RaftException;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.Route;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a call, and turns its answer into the caller's result or failure on the thread that has decoded it. */
+final class ReadingReply<R extends @Nullable Object, T extends @Nullable Object> implements Reply<R> {
+    private final Function<R, T> reader;
+    private final PendingRequests.Request<T> pending;
+    private final Attempt<R> attempt;
+
+    ReadingReply(
+            Route route,
+            LeaderTask<R> task,
+            long deadlineNanos,
+            Function<R, T> reader,
+            PendingRequests.Request<T> pending) {
+        this.reader = reader;
+        this.pending = pending;
+        attempt = new Attempt<>(route, task, deadlineNanos, this).tracedBy(pending);
+    }
+
+    void begin() {
+        attempt.begin();
+    }
+
+    @Override
+    public void done(R answer) {
+        try {
+            pending.done(ApplicationCode.call(reader, answer));
+        } catch (ApplicationCode.FailedException e) {
+            pending.fail(forAllTries(RaftException.of(e.thrown())));
+        }
+    }
+
+    /** An earlier try may still arrive and succeed, unless the machine has refused the call for good. */
+    private RaftException forAllTries(RaftException last) {
+        boolean isFinal =
+                last.kind() == RaftException.Kind.REFUSED && last.certainty() == RaftException.Certainty.NOT_DONE;
+        return isFinal || attempt.task().isReadOnly() || !attempt.hasUnknownOutcome()
+                ? last
+                : new RaftException(
+                        last.kind(),
+                        RaftException.Certainty.UNKNOWN,
+                        null,
+                        last.getMessage() + "; the outcome of an earlier try is unknown",
+                        last.getCause());
+    }
+
+    @Override
+    public void failed(Failure failure) {
+        pending.failed(failure);
+    }
+}

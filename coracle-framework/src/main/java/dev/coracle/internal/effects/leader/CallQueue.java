@@ -1,0 +1,202 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.command.CallTask;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls that a leader has not proposed yet. Thread-safe.
+ *
+ * <p>Invariant: a call is in one place at most, and whoever removes it replies. A call begins only while this member leads. So a former
+ * leader runs at most one, which it names to clients and refuses if it hangs, as {@code QueryRunner} does with a query.
+ */
+final class CallQueue<R extends @Nullable Object> {
+    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Less than the three election timeouts after which the node hands leadership over. */
+    private static final int HANG_TIMEOUTS = 2;
+
+    private static final Failure LATE =
+            Replies.failure(Failure.Kind.OVERLOADED, "the leader has not begun the call in time");
+
+    record Waiting<R extends @Nullable Object>(CallTask<R> task, long deadlineNanos, Reply<R> reply) {
+        long bytes() {
+            return (long) task.request().length + PendingRequests.REQUEST_OVERHEAD_BYTES;
+        }
+    }
+
+    record Answered<R extends @Nullable Object>(Waiting<R> call, R answer) {}
+
+    private final Timing timing;
+    private final EffectThread worker;
+    private final long maxBytes;
+
+    // Guarded by this.
+    private final Deque<Waiting<R>> waiting = new ArrayDeque<>();
+    private List<Answered<R>> answered = new ArrayList<>();
+    private @Nullable Waiting<R> running;
+    private long runningSinceNanos;
+    private long waitingBytes;
+    private boolean expiryIsDue;
+    private Failure notLeading = Replies.failure(Failure.Kind.NO_LEADER, "the member does not lead yet");
+
+    /** The term in which this member leads, or 0. Written under the lock. */
+    private volatile long term;
+
+    CallQueue(Timing timing, EffectThread worker, long maxBytes) {
+        this.timing = timing;
+        this.worker = worker;
+        this.maxBytes = maxBytes;
+    }
+
+    long term() {
+        return term;
+    }
+
+    synchronized boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
+    /** Returns why the call is not taken, or null. */
+    synchronized @Nullable Failure add(Waiting<R> call) {
+        if (term == 0) {
+            return notLeading;
+        }
+        if (waitingBytes + call.bytes() > maxBytes) {
+            return Replies.failure(
+                    Failure.Kind.OVERLOADED,
+                    "calls of " + waitingBytes + " bytes wait at the leader, maxPendingBytes is " + maxBytes);
+        }
+        waiting.add(call);
+        waitingBytes += call.bytes();
+        expireLater();
+        return null;
+    }
+
+    /** Begins the next call, unless the term of the turn has ended. */
+    synchronized @Nullable Waiting<R> begin(long turnTerm) {
+        Check.that(running == null, "a call was neither answered nor refused");
+        running = turnTerm == term ? waiting.poll() : null;
+        if (running != null) {
+            waitingBytes -= running.bytes();
+            runningSinceNanos = timing.nanoTime();
+        }
+        return running;
+    }
+
+    /** Keeps the answer to the running call until the turn ends. */
+    void answer(Waiting<R> call, R answer, long turnTerm) {
+        Failure failure;
+        synchronized (this) {
+            if (turnTerm == term) {
+                Check.that(call.equals(running), "a call was answered twice");
+                answered.add(new Answered<>(call, answer));
+                running = null;
+                return;
+            }
+            failure = notLeading;
+        }
+        refuse(call, failure);
+    }
+
+    /** Fails a call if it is still running. */
+    void refuse(Waiting<R> call, Failure failure) {
+        synchronized (this) {
+            if (!call.equals(running)) {
+                return;
+            }
+            running = null;
+        }
+        call.reply.failed(failure);
+    }
+
+    /** Removes the turn's answers. Null if its term has ended: its callers were told that nothing is done, so it must propose nothing. */
+    synchronized @Nullable List<Answered<R>> endTurn(long turnTerm) {
+        Check.that(running == null, "a call was neither answered nor refused");
+        List<Answered<R>> all = answered;
+        answered = new ArrayList<>();
+        return turnTerm == term ? all : null;
+    }
+
+    /** Fails the calls of the term before. The new one is 0 unless this member leads. */
+    void setTerm(long next, Failure failure) {
+        List<Waiting<R>> failed = new ArrayList<>();
+        synchronized (this) {
+            notLeading = failure;
+            if (next == term) {
+                return;
+            }
+            term = next;
+            answered.forEach(each -> failed.add(each.call));
+            answered.clear();
+            failed.addAll(remove(call -> true));
+            Waiting<R> slow = running;
+            if (slow != null) {
+                Failure hung = Replies.refused(
+                        "the call has hung the state machine of its leader, so it is not repeated at another member. Make it quick");
+                worker.schedule(
+                        () -> refuse(slow, hung),
+                        Math.max(0, runningSinceNanos + HANG_TIMEOUTS * timing.electionNanos() - timing.nanoTime()));
+            }
+        }
+        failed.forEach(call -> call.reply.failed(failure));
+    }
+
+    /** Fails all calls. The running one may be the reason for the stop, and is not sent to the next leader. */
+    void close(Failure stopped) {
+        setTerm(0, stopped);
+        Waiting<R> last;
+        synchronized (this) {
+            last = running;
+        }
+        if (last != null) {
+            refuse(last, Replies.failure(Failure.Kind.REFUSED_TRANSFER, "the call was running when " + stopped.text()));
+        }
+    }
+
+    /** The value of {@link MemberList#slowQuery}. */
+    synchronized long slowCall() {
+        return running == null || (term != 0 && timing.nanoTime() - runningSinceNanos < SLOW_NANOS)
+                ? 0
+                : MemberList.fingerprint(running.task.request());
+    }
+
+    void failWaiting(Failure failure) {
+        remove(call -> true).forEach(call -> call.reply.failed(failure));
+    }
+
+    private synchronized List<Waiting<R>> remove(Predicate<Waiting<R>> which) {
+        List<Waiting<R>> removed = new ArrayList<>();
+        waiting.removeIf(call -> which.test(call) && removed.add(call));
+        waitingBytes -= removed.stream().mapToLong(Waiting::bytes).sum();
+        return removed;
+    }
+
+    private void expireLater() {
+        if (!expiryIsDue && !waiting.isEmpty()) {
+            expiryIsDue = true;
+            worker.schedule(this::expire, timing.tickNanos());
+        }
+    }
+
+    private void expire() {
+        long nowNanos = timing.nanoTime();
+        remove(call -> call.deadlineNanos - nowNanos <= 0).forEach(call -> call.reply.failed(LATE));
+        synchronized (this) {
+            expiryIsDue = false;
+            expireLater();
+        }
+    }
+}

@@ -1,0 +1,348 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.command.CallTask;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.CommandTracker;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.transport.Burst;
+import dev.coracle.raft.Check;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives a {@link DecidingStateMachine} its turns while this member leads, proposes their commands, and answers the calls. Under load, each
+ * turn begins on the applier as soon as that has applied the command before. Thread-safe.
+ */
+public final class DecisionLoop<C, R extends @Nullable Object> implements CallTask.Receiver<R> {
+    /** Queries and the other groups of the applier's pool wait meanwhile. */
+    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** What decides whether a turn may begin, and what it may do. */
+    public record Conditions(
+            BeginPolicy beginPolicy,
+            Closure closure,
+            Limits limits,
+            EffectReport report,
+            IntSupplier requiredApplicationVersion,
+            ApplierProbe probe) {}
+
+    private final DecidingStateMachine<C, R> machine;
+    private final Codec<C> commands;
+    private final Conditions conditions;
+    private final CommandTracker tracker;
+    private final Proposals proposals;
+    private final Timing timing;
+    private final EffectThread worker;
+    private final Consumer<Throwable> stop;
+    private final CallQueue<R> calls;
+    private final Alarm alarm;
+
+    /** Invariant: true exactly while one turn is being prepared, runs, or has its command in flight. */
+    private final AtomicBoolean busy = new AtomicBoolean();
+
+    /** Whether something has happened since the last turn began. */
+    private volatile boolean wanted;
+
+    /** Whether the last turn found the group full, held or closed. */
+    private volatile boolean restricted;
+
+    /** The term in which this leader has applied all earlier entries. Before that, its commands would be outdated. */
+    private volatile long readyTerm;
+
+    public DecisionLoop(
+            DecidingStateMachine<C, R> machine,
+            Settings<C, R, ?> settings,
+            Conditions conditions,
+            CommandTracker tracker,
+            Proposals proposals,
+            EffectThread worker,
+            Consumer<Throwable> stop) {
+        this.machine = machine;
+        this.conditions = conditions;
+        this.tracker = tracker;
+        this.proposals = proposals;
+        this.worker = worker;
+        this.stop = stop;
+        commands = settings.commands;
+        timing = proposals.timing();
+        calls = new CallQueue<>(timing, worker, settings.maxPendingBytes);
+        alarm = new Alarm(timing, worker);
+    }
+
+    @Override
+    public void submit(CallTask<R> call, long deadlineNanos, Reply<R> reply) {
+        Failure refusal = calls.add(new CallQueue.Waiting<>(call, deadlineNanos, reply));
+        if (refusal == null) {
+            wake();
+        } else {
+            reply.failed(refusal);
+        }
+    }
+
+    public void onLeader(long leader, long term) {
+        boolean leads = leader == proposals.node().id() && !proposals.node().hasStopped();
+        calls.setTerm(
+                leads ? term : 0,
+                new Failure(Failure.Kind.NOT_LEADER, leader, "leadership was lost before the call was logged"));
+        if (leads) {
+            worker.schedule(this::wake, 0);
+        }
+    }
+
+    /** Called after each change of the effects, which includes each received message. */
+    public void onChange() {
+        if (restricted || machine.receivedBytes() > 0) {
+            wake();
+        }
+    }
+
+    /** The fingerprint of the call that keeps the machine busy, or 0. */
+    public long slowCall() {
+        return calls.slowCall();
+    }
+
+    public void close() {
+        calls.close(proposals.node().notRunning());
+    }
+
+    public void wake() {
+        wanted = true;
+        long term = calls.term();
+        if (term == 0 || busy.get() || !busy.compareAndSet(false, true)) {
+            return;
+        }
+        long deadlineNanos = timing.requestDeadlineNanos();
+        Reply<Long> onApplier = Replies.of(
+                index -> {
+                    readyTerm = term;
+                    turn();
+                },
+                failure -> pause());
+        try {
+            if (isReady(term)) {
+                proposals.node().readAt(0, deadlineNanos, onApplier);
+            } else {
+                conditions.beginPolicy.beforeCommand(
+                        Version.NONE,
+                        deadlineNanos,
+                        onApplier,
+                        () -> proposals
+                                .clock()
+                                .stamp(
+                                        deadlineNanos,
+                                        onApplier,
+                                        checked -> proposals.catchUp(deadlineNanos, onApplier)));
+            }
+        } catch (RuntimeException | Error e) {
+            // Otherwise this member would lead without ever taking another turn.
+            stop.accept(e);
+        }
+    }
+
+    private boolean isReady(long term) {
+        return term != 0 && term == readyTerm && proposals.clock().isChecked();
+    }
+
+    private void pause() {
+        readyTerm = 0;
+        wanted = true;
+        worker.schedule(this::rest, timing.tickNanos());
+    }
+
+    private void rest() {
+        busy.set(false);
+        if (wanted || !calls.isEmpty()) {
+            wake();
+        }
+    }
+
+    private void turn() {
+        try {
+            wanted = false;
+            long term = calls.term();
+            if (!isReady(term)) {
+                wanted = true;
+                rest();
+            } else if (!maybePropose(new Turn(term))) {
+                rest();
+            }
+        } catch (RuntimeException | Error e) {
+            stop.accept(e);
+        }
+    }
+
+    private boolean maybePropose(Turn turn) {
+        restricted = turn.closed || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
+        if (restricted) {
+            // Some of these end without any change in this group.
+            alarm.ringIn(timing.electionNanos(), this::wake);
+        }
+        if (turn.closed) {
+            calls.failWaiting(Closure.REFUSAL);
+            if (conditions.closure.isComplete()) {
+                return false;
+            }
+        }
+        Optional<C> command = tracker.asApply(() -> machine.decide(turn));
+        List<CallQueue.Answered<R>> answers = calls.endTurn(turn.term);
+        if (answers == null || (command.isEmpty() && answers.isEmpty())) {
+            return false;
+        }
+        Check.that(command.isPresent(), "calls were answered without a command");
+        byte[] data = NativeFormat.INSTANCE.wrap(commands.encode(command.orElseThrow()));
+        long deadlineNanos = turn.deadlineNanos();
+        Reply<@Nullable Object> reply =
+                Replies.<@Nullable Object>of(applied -> onApplied(answers), failure -> onFailure(answers, failure));
+        conditions.beginPolicy.beforeCommand(
+                Version.NONE, deadlineNanos, reply, () -> proposals.propose(data, deadlineNanos, reply));
+        return true;
+    }
+
+    private void onApplied(List<CallQueue.Answered<R>> answers) {
+        try {
+            Burst.run(
+                    answers.size(),
+                    () -> answers.forEach(each -> each.call().reply().done(each.answer())));
+        } finally {
+            turn();
+        }
+    }
+
+    private void onFailure(List<CallQueue.Answered<R>> answers, Failure failure) {
+        pause();
+        Failure told = failure.kind() == Failure.Kind.COMMAND_REFUSED
+                ? Replies.failure(Failure.Kind.LOST, failure.text())
+                : failure;
+        answers.forEach(each -> each.call().reply().failed(told));
+    }
+
+    private final class Turn implements DecidingStateMachine.Turn<C, R> {
+        private final long term;
+        private final long beginNanos = timing.nanoTime();
+        private final Instant now = Instant.ofEpochMilli(proposals.nowMillis());
+        private final boolean closed = conditions.closure.refusesCommands();
+        private final long roomBytes = conditions.limits.backlog.roomBytes();
+        private final boolean receivedTooMuch = conditions.limits.received.isFull();
+
+        /** The most time that any of its calls had left. */
+        private long patienceNanos;
+
+        Turn(long term) {
+            this.term = term;
+        }
+
+        long deadlineNanos() {
+            return timing.nanoTime() + Math.max(patienceNanos, timing.requestNanos());
+        }
+
+        @Override
+        public Optional<DecidingStateMachine.Call<C, R>> nextCall() {
+            for (CallQueue.Waiting<R> next = closed ? null : calls.begin(term);
+                    next != null;
+                    next = calls.begin(term)) {
+                patienceNanos = Math.max(patienceNanos, next.deadlineNanos() - beginNanos);
+                try {
+                    return Optional.of(new Call(
+                            this,
+                            next,
+                            ApplicationCode.call(commands::decode, next.task().request())));
+                } catch (ApplicationCode.FailedException e) {
+                    calls.refuse(next, Replies.refused("the call cannot be decoded: " + e.getMessage()));
+                }
+            }
+            return Optional.empty();
+        }
+
+        @Override
+        public long term() {
+            return term;
+        }
+
+        @Override
+        public Instant now() {
+            return now;
+        }
+
+        @Override
+        public int requiredApplicationVersion() {
+            return conditions.requiredApplicationVersion.getAsInt();
+        }
+
+        @Override
+        public boolean isOver() {
+            return timing.nanoTime() - beginNanos >= TURN_NANOS || calls.term() != term;
+        }
+
+        @Override
+        public boolean isHeld() {
+            return conditions.report.isCopyHeld();
+        }
+
+        @Override
+        public long roomBytes() {
+            return roomBytes;
+        }
+
+        @Override
+        public boolean hasReceivedTooMuch() {
+            return receivedTooMuch;
+        }
+
+        @Override
+        public double respondingPart() {
+            return conditions.probe.respondingPart(term);
+        }
+
+        @Override
+        public void wakeAt(Instant time) {
+            alarm.ringAt(time.toEpochMilli(), now.toEpochMilli(), DecisionLoop.this::wake);
+        }
+    }
+
+    private final class Call implements DecidingStateMachine.Call<C, R> {
+        private final Turn turn;
+        private final CallQueue.Waiting<R> waiting;
+        private final C request;
+
+        Call(Turn turn, CallQueue.Waiting<R> waiting, C request) {
+            this.turn = turn;
+            this.waiting = waiting;
+            this.request = request;
+        }
+
+        @Override
+        public C request() {
+            return request;
+        }
+
+        @Override
+        public boolean isAdministration() {
+            return waiting.task().mode() == DecidingStateMachine.Mode.ADMINISTRATION;
+        }
+
+        @Override
+        public void answer(R answer) {
+            calls.answer(waiting, answer, turn.term);
+        }
+
+        @Override
+        public void refuseAsFull() {
+            Limits limits = conditions.limits;
+            calls.refuse(waiting, conditions.report.overloaded(turn.roomBytes == 0 ? limits.backlog : limits.received));
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.lang.reflect.Type;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link Codec#ofType}. A value has the bytes that it has as a component in a {@link RecordCodec}. */
+@SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
+public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
+    private static final ValueType VOID = new ValueType.Sized<Object>(
+            (out, value) -> {
+                throw new IllegalArgumentException("a Void must be null");
+            },
+            (size, in) -> {
+                throw new IllegalArgumentException("a Void must be null");
+            });
+
+    final JavaType type;
+    private final ValueType values;
+
+    public TypeCodec(Type generic) {
+        type = JavaType.of(Object.class).resolve(generic);
+        ValueTypes.require(!type.raw().isPrimitive(), "type: " + type.name() + " must not be primitive; use its box");
+        values = generic.equals(Void.class) ? VOID : new ValueTypes().of(type, "type");
+    }
+
+    @Override
+    public byte[] encode(@Nullable Object value) {
+        ValueWriter out = new ValueWriter();
+        values.write(value, out);
+        return out.toByteArray();
+    }
+
+    @Override
+    public @Nullable Object decode(byte[] bytes) {
+        return read(bytes, false);
+    }
+
+    @Override
+    public @Nullable Object decodeResult(byte[] bytes) {
+        return read(bytes, JavaType.isComposite(type.raw()));
+    }
+
+    @Override
+    public @Nullable Object decodeResult(byte[] bytes, byte[] writersShape) {
+        return decodeResult(ResultTrimmer.trim(bytes, Shape.decode(writersShape), Results.shapeOf(this)));
+    }
+
+    @Override
+    public byte[] shape() {
+        return Results.shapeOf(this).encode();
+    }
+
+    private @Nullable Object read(byte[] bytes, boolean lenient) {
+        ValueReader in = new ValueReader(bytes);
+        in.mayIgnoreRest = lenient;
+        try {
+            Object value = values.read(in);
+            ValueTypes.require(in.atEnd(), "more bytes follow its end");
+            return value;
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    type.raw().getSimpleName() + " of " + bytes.length + " bytes: " + e.getMessage(), e);
+        }
+    }
+}
