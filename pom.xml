@@ -36,11 +36,12 @@
     <module>coracle-store</module>
     <module>coracle-etcd</module>
     <module>coracle-testkit</module>
+    <module>coracle-rocksdb</module>
+    <module>coracle-entities</module>
     <module>coracle-junit</module>
     <module>coracle-jackson</module>
     <module>coracle-metrics</module>
     <module>coracle-spring-boot-starter</module>
-    <module>coracle-rocksdb</module>
     <module>coracle-commands</module>
     <module>coracle-server</module>
     <module>coracle-examples</module>
@@ -130,6 +131,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-metrics</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId><version>${project.version}</version></dependency>

@@ -169,11 +169,12 @@ class ArchitectureTest {
     }
 
     @Test
-    void theServersPackagesUseOnlyThoseBeforeThem() {
-        PackageOrder order = PackageOrder.ofServer(ROOT);
-        order.rule().check(MAIN);
-        assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
-                .hasSameElementsAs(order.packages());
+    void thePackagesOfTheServerAndOfEntitiesUseOnlyThoseBeforeThem() {
+        for (PackageOrder order : List.of(PackageOrder.ofServer(ROOT), PackageOrder.ofEntities(ROOT))) {
+            order.rule().check(MAIN);
+            assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
+                    .hasSameElementsAs(order.packages());
+        }
     }
 
     @Test

@@ -138,6 +138,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 List.of(root + ".testkit", root + ".etcd", root + ".junit"));
     }
 
+    static PackageOrder ofEntities(String root) {
+        return new PackageOrder(
+                root + ".entities",
+                List.of("TestEntities"),
+                List.of("format", "rows", "schema", "work", "rule", "leader", "shard", "client", "local"));
+    }
+
     static PackageOrder ofTestkit(String root) {
         return new PackageOrder(
                 root + ".testkit",

@@ -158,7 +158,13 @@ record Rules(String root) {
                 .flatMap(each -> each);
         return noClasses()
                 .that()
-                .resideInAnyPackage(root, root + ".internal..", root + ".store..", root + ".testkit..", root + ".sim..")
+                .resideInAnyPackage(
+                        root,
+                        root + ".internal..",
+                        root + ".store..",
+                        root + ".entities..",
+                        root + ".testkit..",
+                        root + ".sim..")
                 .and(DescribedPredicate.describe(
                         "are not among " + outside,
                         found -> outside.stream()
@@ -248,6 +254,7 @@ record Rules(String root) {
             new Module("etcd", ".etcd..", "core", "codec", "node", "transport-grpc", "framework", "store"),
             new Module("metrics", ".metrics..", "core", "codec", "node", "framework", "store"),
             new Module("rocksdb", ".rocksdb..", "core", "codec", "node", "framework"),
+            new Module("entities", ".entities..", "core", "node", "framework", "rocksdb"),
             new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-grpc", "framework"),
             new Module(
                     "testkit",

@@ -1,0 +1,51 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.ParkedWork;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.Values;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** The implementation of {@link EntityAdmin}. */
+public record AdminClient(Router router) implements EntityAdmin {
+    @Override
+    public CompletableFuture<EntityReport> inspect(String key) {
+        return send(
+                key,
+                new Input.Inspect(key, Values.REPORTS.checksum()),
+                answer -> Values.REPORTS.read(answer.orThrow(), answer));
+    }
+
+    @Override
+    public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
+        Input request =
+                new Input.ListParked(after.isEmpty() ? null : WorkId.parse(after), limit, Values.PARKED.checksum());
+        return MergedPage.of(router, request, Mode.ADMINISTRATION, null, Values.PARKED, limit)
+                .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> repeat(String id) {
+        return unpark(WorkId.parse(id), false);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> discard(String id) {
+        return unpark(WorkId.parse(id), true);
+    }
+
+    private CompletableFuture<Boolean> unpark(WorkId id, boolean discards) {
+        return send(id.key(), new Input.Unpark(id, discards), answer -> answer.orThrow().length > 0);
+    }
+
+    private <T> CompletableFuture<T> send(String key, Input request, Function<Answer, T> reader) {
+        return router.request(router.shardOf(key), request, Mode.ADMINISTRATION, null, reader);
+    }
+}

@@ -1,0 +1,115 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.effects.Once;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.Query;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.Values;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link Entities}. */
+public final class EntityClient<S> implements Entities<S> {
+    private final Schema<S> schema;
+    private final Router router;
+    private final @Nullable Duration timeout;
+
+    public EntityClient(Schema<S> schema, Router router, @Nullable Duration timeout) {
+        this.schema = schema;
+        this.router = router;
+        this.timeout = timeout;
+    }
+
+    @Override
+    public EntityRef<S> of(String key) {
+        return new Ref(Texts.entityKey(key));
+    }
+
+    @Override
+    public CompletableFuture<Page<String, S>> list(String after, int limit) {
+        return MergedPage.of(
+                        router,
+                        new Input.ListStates(after, limit, schema.states().checksum()),
+                        Mode.QUERY,
+                        timeout,
+                        schema.states(),
+                        limit)
+                .thenApply(merged -> merged.toPage(row -> RowKeys.textAt(row, 1)));
+    }
+
+    @Override
+    public Entities<S> withTimeout(Duration value) {
+        if (value.isNegative() || value.isZero()) {
+            throw new IllegalArgumentException("timeout: " + value + " must be greater than 0");
+        }
+        return new EntityClient<>(schema, router, value);
+    }
+
+    private final class Ref implements EntityRef<S> {
+        private final String key;
+        private final int shard;
+
+        Ref(String key) {
+            this.key = key;
+            shard = router.shardOf(key);
+        }
+
+        @Override
+        public String key() {
+            return key;
+        }
+
+        @Override
+        public <R extends @Nullable Object> CompletableFuture<R> call(Command<S, R> command) {
+            return send(command, Mode.SINGLE, (bytes, shape) -> new Input.Call(key, bytes, shape, null));
+        }
+
+        @Override
+        public <R extends @Nullable Object> CompletableFuture<R> call(Command<S, R> command, Once once) {
+            return send(command, Mode.REPEATABLE, (bytes, shape) -> new Input.Call(key, bytes, shape, once.key()));
+        }
+
+        @Override
+        public <R extends @Nullable Object> CompletableFuture<R> query(Query<S, R> query) {
+            return send(query, Mode.QUERY, (bytes, shape) -> new Input.Ask(key, bytes, shape));
+        }
+
+        private <R extends @Nullable Object> CompletableFuture<R> send(
+                Object request, Mode mode, BiFunction<byte[], Integer, Input> input) {
+            Values<R> results = schema.requests().resultOf(request);
+            return router.<R>request(
+                    shard,
+                    input.apply(schema.requests().encode(request), results.checksum()),
+                    mode,
+                    timeout,
+                    answer -> results.read(answer.orThrow(), answer));
+        }
+
+        @Override
+        public CompletableFuture<Optional<S>> find() {
+            return router.request(
+                    shard,
+                    new Input.Find(key, schema.states().checksum()),
+                    Mode.QUERY,
+                    timeout,
+                    answer -> answer.orThrow().length == 0
+                            ? Optional.empty()
+                            : Optional.of(schema.states().read(answer.value(), answer)));
+        }
+
+        @Override
+        public String toString() {
+            return schema.name() + "/" + key;
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.schema.Values;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The first rows of some shards. Invariant: those shards have no other row before the last of these. */
+record MergedPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
+    /** Asks all shards for their {@link Listing}s. */
+    static <V> CompletableFuture<MergedPage<V>> of(
+            Router router,
+            Input request,
+            DecidingStateMachine.Mode mode,
+            @Nullable Duration timeout,
+            Values<V> values,
+            int limit) {
+        return IntStream.range(0, router.shards())
+                .mapToObj(shard ->
+                        router.<MergedPage<V>>request(shard, request, mode, timeout, answer -> read(answer, values)))
+                .reduce((some, others) -> some.thenCombine(others, (one, other) -> one.merge(other, limit)))
+                .orElseThrow();
+    }
+
+    private static <V> MergedPage<V> read(Answer answer, Values<V> values) {
+        Listing listing = Listing.CODEC.decode(answer.orThrow());
+        return new MergedPage<>(
+                listing.items().stream()
+                        .map(item -> new Page.Entry<>(item.row(), values.read(item.value(), answer)))
+                        .toList(),
+                listing.hasMore());
+    }
+
+    private MergedPage<V> merge(MergedPage<V> other, int limit) {
+        List<Page.Entry<byte[], V>> first = Stream.concat(rows.stream(), other.rows.stream())
+                .filter(row -> covers(row.key()) && other.covers(row.key()))
+                .sorted((one, two) -> Arrays.compareUnsigned(one.key(), two.key()))
+                .limit(limit)
+                .toList();
+        return new MergedPage<>(first, hasMore || other.hasMore || first.size() < rows.size() + other.rows.size());
+    }
+
+    private boolean covers(byte[] row) {
+        return !hasMore || Arrays.compareUnsigned(row, rows.get(rows.size() - 1).key()) <= 0;
+    }
+
+    Page<String, V> toPage(Function<byte[], String> keys) {
+        return new Page<>(
+                rows.stream()
+                        .map(row -> new Page.Entry<>(keys.apply(row.key()), row.value()))
+                        .toList(),
+                hasMore);
+    }
+}

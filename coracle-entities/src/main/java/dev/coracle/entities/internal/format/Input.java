@@ -1,0 +1,77 @@
+package dev.coracle.entities.internal.format;
+
+import dev.coracle.Codec;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that reaches a shard. The log has only {@link Batch} and {@link Letter}. A {@code shape} is the checksum of the caller's shape of the result.
+ */
+public sealed interface Input
+        permits Batch,
+                Letter,
+                Input.Call,
+                Input.Ask,
+                Input.Find,
+                Input.ListStates,
+                Input.Inspect,
+                Input.ListParked,
+                Input.Unpark {
+    Codec<Input> CODEC = Codec.records(Input.class);
+
+    /** A command. */
+    record Call(
+            String key, byte[] command, int shape, @Nullable String requestKey) implements Input {
+        public Call {
+            Texts.entityKey(key);
+            Objects.requireNonNull(command, "command");
+            if (requestKey != null) {
+                Texts.checkKey("requestKey", requestKey, 1);
+            }
+        }
+    }
+
+    /** A query. */
+    record Ask(String key, byte[] query, int shape) implements Input {
+        public Ask {
+            Texts.entityKey(key);
+            Objects.requireNonNull(query, "query");
+        }
+    }
+
+    /** Gives the state, or no bytes. */
+    record Find(String key, int shape) implements Input {
+        public Find {
+            Texts.entityKey(key);
+        }
+    }
+
+    /** Gives a {@link Listing} of states. */
+    record ListStates(String after, int limit, int shape) implements Input {
+        public ListStates {
+            Texts.checkKey("after", after, 0);
+            Texts.checkLimit(limit);
+        }
+    }
+
+    /** Gives an {@code EntityReport}. */
+    record Inspect(String key, int shape) implements Input {
+        public Inspect {
+            Texts.entityKey(key);
+        }
+    }
+
+    /** Gives a {@link Listing} of {@code ParkedWork}. */
+    record ListParked(@Nullable WorkId after, int limit, int shape) implements Input {
+        public ListParked {
+            Texts.checkLimit(limit);
+        }
+    }
+
+    /** Repeats or discards parked work. Gives one byte, or none if there is no such work. */
+    record Unpark(WorkId id, boolean discards) implements Input {
+        public Unpark {
+            Objects.requireNonNull(id, "id");
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package dev.coracle.entities.internal.format;
+
+import dev.coracle.RaftException;
+import dev.coracle.entities.Refusal;
+import java.util.Objects;
+
+/**
+ * Why a command or query has no result. It has changed nothing.
+ *
+ * @param code that of a refusal; otherwise empty
+ */
+public record Problem(Kind kind, String code, String text) {
+    public enum Kind {
+        REFUSED,
+        THREW,
+        TOO_LARGE,
+        UNDECODABLE
+    }
+
+    public Problem {
+        if (Objects.requireNonNull(kind, "kind") == Kind.REFUSED) {
+            Texts.name("code", code);
+        }
+        text = Texts.shortened(text, Texts.MAX_REASON_CHARS);
+    }
+
+    public static Problem of(Kind kind, String text) {
+        return new Problem(kind, "", text);
+    }
+
+    public static Problem refused(String code, String text) {
+        return new Problem(Kind.REFUSED, code, text);
+    }
+
+    public boolean isRefusal() {
+        return kind == Kind.REFUSED;
+    }
+
+    public Refusal refusal() {
+        return new Refusal(code, text);
+    }
+
+    /** What the caller gets. */
+    public RaftException exception() {
+        RaftException.Kind told = switch (kind) {
+            case REFUSED, UNDECODABLE -> RaftException.Kind.REFUSED;
+            case THREW -> RaftException.Kind.APPLICATION;
+            case TOO_LARGE -> RaftException.Kind.TOO_LARGE;
+        };
+        return new RaftException(
+                told,
+                kind == Kind.UNDECODABLE ? RaftException.Certainty.RETRY : RaftException.Certainty.NOT_DONE,
+                null,
+                text,
+                isRefusal() ? refusal() : null);
+    }
+
+    @Override
+    public String toString() {
+        return isRefusal() ? refusal().toString() : text;
+    }
+}

@@ -1,0 +1,40 @@
+package dev.coracle.entities.internal.format;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far the leaders have come. Each batch replaces it.
+ *
+ * @param lastId the last number that an incarnation, a timer or other work has got
+ * @param takenIndex the log index of the last message that has left the inbox
+ * @param takenBytes the size of all messages that have ever left it
+ * @param parked the number of parked rows
+ */
+public record Progress(
+        long lastId,
+        long takenIndex,
+        long takenBytes,
+        long parked,
+        Cursor timers,
+        Cursor retries,
+        Cursor lines,
+        Cursor chores,
+        @Nullable Mark mark) {
+    public static final Progress NONE = new Progress(0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null);
+
+    /**
+     * A place in an index by time. Invariant: the index has no entry before it.
+     *
+     * @param misses how many searches in a row have found nothing
+     */
+    public record Cursor(long timeMillis, long id, int misses) {
+        public static final Cursor END = new Cursor(Long.MAX_VALUE, 0, 0);
+
+        public Cursor min(Cursor other) {
+            return timeMillis < other.timeMillis || (timeMillis == other.timeMillis && id <= other.id) ? this : other;
+        }
+    }
+
+    /** The job that the leader of a term runs first in its next batch. */
+    public record Mark(long term, byte[] row, long id) {}
+}

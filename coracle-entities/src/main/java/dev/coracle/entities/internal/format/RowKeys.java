@@ -1,0 +1,141 @@
+package dev.coracle.entities.internal.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/** The keys of rows, as {@code docs/internals/entities.md} lists them. The first byte is the kind. Numbers keep their order as unsigned bytes. */
+public final class RowKeys {
+    public static final byte STATE = 's';
+    public static final byte OWNED = 'r';
+    public static final byte KEPT = 'k';
+    public static final byte INBOX = 'i';
+    public static final byte LINE = 'l';
+    public static final byte WAITING = 'w';
+    public static final byte PARKED = 'p';
+
+    // The indexes by time, whose values are the keys of other rows.
+    public static final byte TIMERS = 'T';
+    public static final byte RETRIES = 'P';
+    public static final byte LINES = 'L';
+    public static final byte CHORES = 'C';
+
+    private static final int ENTITY_OFFSET = 1 + Short.BYTES;
+
+    private RowKeys() {}
+
+    public static byte[] head() {
+        return all((byte) 'H');
+    }
+
+    /** The prefix of all rows of a kind. */
+    public static byte[] all(byte kind) {
+        return new byte[] {kind};
+    }
+
+    /** Has no length, so that states are in the order of their keys. */
+    public static byte[] state(String entity) {
+        return with(all(STATE), entity);
+    }
+
+    /** The prefix of an entity's rows of a kind. */
+    public static byte[] of(byte kind, String entity) {
+        byte[] key = entity.getBytes(UTF_8);
+        return ByteBuffer.allocate(ENTITY_OFFSET + key.length)
+                .put(kind)
+                .putShort((short) key.length)
+                .put(key)
+                .array();
+    }
+
+    public static byte[] of(byte kind, String entity, long number) {
+        return with(of(kind, entity), number);
+    }
+
+    /** The prefix of a table's rows. */
+    public static byte[] table(String entity, long incarnation, String name) {
+        return with(of(OWNED, entity, incarnation), name + '\0');
+    }
+
+    /** The prefix of the timers, which are the table without a name. */
+    public static byte[] timers(String entity, long incarnation) {
+        return table(entity, incarnation, "");
+    }
+
+    public static byte[] parked(WorkId id) {
+        return of(PARKED, id.key(), id.number());
+    }
+
+    public static byte[] inbox(long index) {
+        return with(all(INBOX), index);
+    }
+
+    public static byte[] indexed(byte kind, long timeMillis, long id) {
+        return with(with(all(kind), timeMillis), id);
+    }
+
+    public static byte[] with(byte[] prefix, long number) {
+        return ByteBuffer.allocate(prefix.length + Long.BYTES)
+                .put(prefix)
+                .putLong(number ^ Long.MIN_VALUE)
+                .array();
+    }
+
+    public static byte[] with(byte[] prefix, String text) {
+        byte[] rest = text.getBytes(UTF_8);
+        return ByteBuffer.allocate(prefix.length + rest.length)
+                .put(prefix)
+                .put(rest)
+                .array();
+    }
+
+    /** The smallest key that is greater. */
+    public static byte[] after(byte[] row) {
+        return Arrays.copyOf(row, row.length + 1);
+    }
+
+    /** The smallest key that is greater than all with a prefix. */
+    public static byte[] end(byte[] prefix) {
+        int length = prefix.length;
+        while (prefix[length - 1] == -1) {
+            length--;
+        }
+        byte[] end = Arrays.copyOf(prefix, length);
+        end[length - 1]++;
+        return end;
+    }
+
+    public static long numberAt(byte[] row, int offset) {
+        return ByteBuffer.wrap(row).getLong(offset) ^ Long.MIN_VALUE;
+    }
+
+    public static String textAt(byte[] row, int offset) {
+        return new String(row, offset, row.length - offset, UTF_8);
+    }
+
+    public static String entityOf(byte[] row) {
+        return new String(row, ENTITY_OFFSET, entityEnd(row) - ENTITY_OFFSET, UTF_8);
+    }
+
+    /** The number that follows the entity. */
+    public static long numberOf(byte[] row) {
+        return numberAt(row, entityEnd(row));
+    }
+
+    public static WorkId workIdOf(byte[] parked) {
+        return new WorkId(entityOf(parked), numberOf(parked));
+    }
+
+    public static boolean isTimer(byte[] owned) {
+        return owned[entityEnd(owned) + Long.BYTES] == 0;
+    }
+
+    public static String nameOfTimer(byte[] row) {
+        return textAt(row, entityEnd(row) + Long.BYTES + 1);
+    }
+
+    private static int entityEnd(byte[] row) {
+        return ENTITY_OFFSET + ByteBuffer.wrap(row).getShort(1);
+    }
+}

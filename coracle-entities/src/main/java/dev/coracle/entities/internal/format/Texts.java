@@ -1,0 +1,82 @@
+package dev.coracle.entities.internal.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Page;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/** The rules for names, keys and the application's texts. */
+public final class Texts {
+    public static final int MAX_KEY_BYTES = 256;
+    public static final int MAX_REASON_CHARS = 500;
+
+    /** That of the framework for groups and topics. */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
+
+    private Texts() {}
+
+    public static String name(String field, String name) {
+        if (!NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException(
+                    field + ": " + quoted(name)
+                            + " must have 1 to 100 ASCII letters, digits, dots, hyphens and underscores, and begin with a letter or digit");
+        }
+        return name;
+    }
+
+    public static String entityKey(String key) {
+        try {
+            checkKey("key", key, 1);
+            return key;
+        } catch (IllegalArgumentException e) {
+            throw new Entities.InvalidKeyException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    public static void checkKey(String field, String key, int minBytes) {
+        byte[] bytes = Objects.requireNonNull(key, field).getBytes(UTF_8);
+        if (bytes.length < minBytes || bytes.length > MAX_KEY_BYTES) {
+            throw new IllegalArgumentException(
+                    field + ": " + quoted(key) + " has " + bytes.length + " bytes, must have " + minBytes + " to "
+                            + MAX_KEY_BYTES + "; use an id, or a hash of a longer text");
+        }
+        if (!new String(bytes, UTF_8).equals(key)) {
+            throw new IllegalArgumentException(
+                    field + ": " + quoted(key) + " has half of a surrogate pair, and must be valid Unicode");
+        }
+    }
+
+    public static void checkLimit(int limit) {
+        if (limit < 1 || limit > Page.MAX_LIMIT) {
+            throw new IllegalArgumentException(
+                    "limit: " + limit + " must be from 1 to " + Page.MAX_LIMIT + "; read more in several pages");
+        }
+    }
+
+    /** The beginning of a text, on one line. */
+    public static String quoted(String text) {
+        return '"' + oneLine(shortened(text, 64)) + '"';
+    }
+
+    public static String oneLine(String text) {
+        return text.replaceAll("\\p{Cc}", " ");
+    }
+
+    /** The result is valid Unicode, so it can always be encoded. */
+    public static String shortened(String text, int maxChars) {
+        return new String(
+                (text.length() <= maxChars ? text : text.substring(0, maxChars - 3) + "...").getBytes(UTF_8), UTF_8);
+    }
+
+    /** The class, message and place of a throwable, whose methods are the application's code too. */
+    public static String describe(Throwable thrown) {
+        try {
+            StackTraceElement[] trace = thrown.getStackTrace();
+            return shortened(thrown + (trace.length == 0 ? "" : ", at " + trace[0]), MAX_REASON_CHARS);
+        } catch (Throwable unprintable) {
+            return thrown.getClass().getName();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.ParkedWork;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.rule.RuleRunner;
+import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.Values;
+import dev.coracle.entities.internal.work.BatchDraft;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/** Answers an operator within a batch. */
+final class AdminRequests {
+    private static final int MAX_LISTED = 100;
+    private static final int MAX_STATE_CHARS = 16_000;
+    private static final int MAX_COMMAND_CHARS = 1_000;
+
+    private final Schema<?> schema;
+    private final String group;
+    private final BatchDraft batch;
+    private final JobQueue jobs;
+    private final RuleRunner<?> rules;
+
+    AdminRequests(Schema<?> schema, String group, BatchDraft batch, JobQueue jobs, RuleRunner<?> rules) {
+        this.schema = schema;
+        this.group = group;
+        this.batch = batch;
+        this.jobs = jobs;
+        this.rules = rules;
+    }
+
+    Answer answer(Input request) {
+        if (request instanceof Input.Inspect inspect) {
+            return Values.REPORTS.answer(Values.REPORTS.encode(report(inspect.key())), inspect.shape());
+        }
+        if (request instanceof Input.ListParked list) {
+            byte[] all = RowKeys.all(RowKeys.PARKED);
+            WorkId after = list.after();
+            Listing found = batch.rows.list(
+                    after == null ? all : RowKeys.after(RowKeys.parked(after)),
+                    RowKeys.end(all),
+                    false,
+                    list.limit(),
+                    Listing.FULL_BYTES,
+                    (row, value) -> Values.PARKED.encode(describe(row, value)));
+            return Values.PARKED.answer(Listing.CODEC.encode(found), list.shape());
+        }
+        return request instanceof Input.Unpark unpark ? unpark(unpark) : Queries.misdirected(request);
+    }
+
+    private Answer unpark(Input.Unpark request) {
+        Job job = jobs.at(RowKeys.parked(request.id()));
+        if (job == null) {
+            return Answer.EMPTY;
+        }
+        if (request.discards()) {
+            jobs.remove(job);
+            Optional.ofNullable(job.letter())
+                    .flatMap(letter -> rules.refundOf(
+                            letter, Problem.refused(Refusal.UNDELIVERED, "an operator has discarded the message")))
+                    .ifPresent(batch.outgoing::add);
+        } else {
+            batch.parking.retryAt(request.id(), Objects.requireNonNull(job.parked()), batch.nowMillis, true);
+        }
+        return new Answer(new byte[] {1}, null, null);
+    }
+
+    private EntityReport report(String key) {
+        Optional<Stored.State> state = Optional.ofNullable(batch.rows.get(RowKeys.state(key), Stored.STATE));
+        return new EntityReport(
+                key,
+                group,
+                state.map(stored -> print(schema.states(), stored.value(), MAX_STATE_CHARS)),
+                firstOf(RowKeys.timers(key, state.map(Stored.State::incarnation).orElse(0L)), (row, value) -> {
+                    Stored.Timer timer = Stored.TIMER.decode(value);
+                    return new Page.Entry<>(
+                            RowKeys.nameOfTimer(row),
+                            new EntityReport.Timer(Instant.ofEpochMilli(timer.timeMillis()), print(timer.command())));
+                }),
+                firstOf(
+                        RowKeys.of(RowKeys.PARKED, key),
+                        (row, value) -> new Page.Entry<>(RowKeys.workIdOf(row).toString(), describe(row, value))));
+    }
+
+    private <V> Page<String, V> firstOf(byte[] prefix, BiFunction<byte[], byte[], Page.Entry<String, V>> mapper) {
+        List<Page.Entry<String, V>> found = new ArrayList<>();
+        batch.rows.scan(
+                prefix,
+                RowKeys.end(prefix),
+                false,
+                (row, value) -> found.add(mapper.apply(row, value)) && found.size() <= MAX_LISTED);
+        return new Page<>(found.subList(0, Math.min(found.size(), MAX_LISTED)), found.size() > MAX_LISTED);
+    }
+
+    private ParkedWork describe(byte[] row, byte[] value) {
+        Job job = jobs.parked(row, value);
+        Stored.Parked work = Objects.requireNonNull(job.parked());
+        Stored.Failures failures = work.failures();
+        Letter letter = job.letter();
+        return new ParkedWork(
+                job.workId().toString(),
+                job.key(),
+                letter == null
+                        ? ParkedWork.Kind.TIMER
+                        : work.blocksLine() ? ParkedWork.Kind.MESSAGE : ParkedWork.Kind.REFUND,
+                letter == null
+                        ? RowKeys.nameOfTimer(Objects.requireNonNull(job.timerRow()))
+                        : letter.fromType() + "/" + letter.from(),
+                print(job.command()),
+                failures.reason(),
+                failures.attempts(),
+                failures.endedLeaders(),
+                Instant.ofEpochMilli(failures.sinceMillis()),
+                Instant.ofEpochMilli(work.retryMillis()),
+                work.blocksLine() ? batch.lines.length(job.key()) : 0);
+    }
+
+    private String print(byte[] command) {
+        return print(schema.requests().values(), command, MAX_COMMAND_CHARS);
+    }
+
+    private static String print(Values<?> values, byte[] bytes, int maxChars) {
+        try {
+            return Texts.shortened(String.valueOf(values.decode(bytes)), maxChars);
+        } catch (Throwable e) {
+            return Texts.shortened(
+                            "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, maxChars)), maxChars)
+                    + " (" + Texts.describe(e) + ")";
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.rule.CommandDraft;
+import dev.coracle.entities.internal.rule.RuleRunner;
+import dev.coracle.entities.internal.work.BatchDraft;
+import java.time.Duration;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the calls of one batch, each once for its request key. */
+final class CallRunner {
+    private final DecidingStateMachine.Turn<Input, Answer> turn;
+    private final BatchDraft batch;
+    private final RuleRunner<?> rules;
+    private final AdminRequests admin;
+    private final Duration keyTime;
+
+    /** Even a refusal needs a batch: only its acceptance proves that the rows were current. */
+    boolean hasAnswered;
+
+    long answerBytes;
+
+    CallRunner(
+            DecidingStateMachine.Turn<Input, Answer> turn,
+            BatchDraft batch,
+            RuleRunner<?> rules,
+            AdminRequests admin,
+            Duration keyTime) {
+        this.turn = turn;
+        this.batch = batch;
+        this.rules = rules;
+        this.admin = admin;
+        this.keyTime = keyTime;
+    }
+
+    /** Deals with the next call, and returns whether there was one. */
+    boolean step() {
+        DecidingStateMachine.Call<Input, Answer> call = turn.nextCall().orElse(null);
+        if (call == null) {
+            return false;
+        }
+        Answer answer = call.request() instanceof Input.Call command
+                ? answer(command)
+                : call.isAdministration() ? admin.answer(call.request()) : Queries.misdirected(call.request());
+        if (answer == null) {
+            call.refuseAsFull();
+        } else {
+            call.answer(answer);
+            hasAnswered = true;
+            answerBytes += answer.bytes();
+        }
+        return true;
+    }
+
+    /** Null if the group has no room for the command's effects. */
+    private @Nullable Answer answer(Input.Call call) {
+        String requestKey = call.requestKey();
+        if (requestKey == null) {
+            return run(call);
+        }
+        byte[] row = RowKeys.with(RowKeys.of(RowKeys.KEPT, call.key()), requestKey);
+        long fingerprint = fingerprint(call.command());
+        Stored.Kept kept = batch.rows.get(row, Stored.KEPT);
+        if (kept != null) {
+            Problem refusal = kept.fingerprint() == fingerprint
+                    ? kept.refusal()
+                    : Problem.refused(
+                            Refusal.KEY_REUSED,
+                            "request key: " + Texts.quoted(requestKey)
+                                    + " was already used by another command; give each command a key of its own");
+            return refusal == null ? rules.repeat(call, kept.result()) : Answer.of(refusal);
+        }
+        Answer answer = run(call);
+        if (answer != null && (answer.problem() == null || answer.problem().isRefusal())) {
+            batch.rows.put(row, Stored.KEPT.encode(new Stored.Kept(fingerprint, answer.value(), answer.problem())));
+            batch.chores.expireAfter(keyTime, row);
+        }
+        return answer;
+    }
+
+    private @Nullable Answer run(Input.Call call) {
+        CommandDraft draft = new CommandDraft(batch);
+        Answer answer = rules.run(
+                new RuleRunner.Order(
+                        call.key(),
+                        call.command(),
+                        call.shape(),
+                        call.requestKey() != null,
+                        null,
+                        turn::requiredApplicationVersion),
+                draft);
+        if (answer.problem() == null) {
+            if (!Room.exists(draft.outgoing(), false, turn)) {
+                return null;
+            }
+            draft.commit();
+        }
+        return answer;
+    }
+
+    private static long fingerprint(byte[] command) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(command);
+        return checksum.getValue() << Integer.SIZE | command.length;
+    }
+}

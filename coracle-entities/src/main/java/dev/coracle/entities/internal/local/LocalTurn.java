@@ -1,0 +1,110 @@
+package dev.coracle.entities.internal.local;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/** The turn of a leader that is never replaced, full or held. */
+public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
+    /** A call that keeps its answer. */
+    public static final class LocalCall implements DecidingStateMachine.Call<Input, Answer> {
+        private final Input request;
+        private final DecidingStateMachine.Mode mode;
+        private @Nullable Answer answer;
+
+        public LocalCall(Input request, DecidingStateMachine.Mode mode) {
+            this.request = request;
+            this.mode = mode;
+        }
+
+        @Override
+        public Input request() {
+            return request;
+        }
+
+        @Override
+        public boolean isAdministration() {
+            return mode == DecidingStateMachine.Mode.ADMINISTRATION;
+        }
+
+        @Override
+        public void answer(Answer value) {
+            answer = value;
+        }
+
+        @Override
+        public void refuseAsFull() {
+            answer = null;
+        }
+
+        /** Empty if it has not run, or had no room. */
+        public Optional<Answer> outcome() {
+            return Optional.ofNullable(answer);
+        }
+    }
+
+    private final Queue<LocalCall> calls;
+    private final Instant now;
+    private final int version;
+    Instant wakeAt = Instant.MAX;
+
+    public LocalTurn(Queue<LocalCall> calls, Instant now, int version) {
+        this.calls = calls;
+        this.now = now;
+        this.version = version;
+    }
+
+    @Override
+    public Optional<DecidingStateMachine.Call<Input, Answer>> nextCall() {
+        return Optional.ofNullable(calls.poll());
+    }
+
+    @Override
+    public long term() {
+        return 1;
+    }
+
+    @Override
+    public Instant now() {
+        return now;
+    }
+
+    @Override
+    public int requiredApplicationVersion() {
+        return version;
+    }
+
+    @Override
+    public boolean isOver() {
+        return false;
+    }
+
+    @Override
+    public boolean isHeld() {
+        return false;
+    }
+
+    @Override
+    public long roomBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean hasReceivedTooMuch() {
+        return false;
+    }
+
+    @Override
+    public double respondingPart() {
+        return 1;
+    }
+
+    @Override
+    public void wakeAt(Instant time) {
+        wakeAt = time;
+    }
+}

@@ -1,0 +1,112 @@
+package dev.coracle.entities.internal.rows;
+
+import dev.coracle.entities.internal.format.Batch;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Rows with changes that their source does not have. A command has one over its batch's, which has one over the applied rows. */
+public final class Overlay implements RowSource {
+    /** More than the lengths take in an entry. */
+    private static final int WRITE_OVERHEAD_BYTES = 8;
+
+    private final RowSource source;
+    private final NavigableMap<byte[], Batch.Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+    private long bytes;
+
+    public Overlay(RowSource source) {
+        this.source = source;
+    }
+
+    /** The rows without the changes. */
+    public RowSource source() {
+        return source;
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        Batch.Write own = writes.get(key);
+        return own == null ? source.get(key) : own.value();
+    }
+
+    public boolean hasDeleted(byte[] key) {
+        Batch.Write own = writes.get(key);
+        return own != null && own.value() == null;
+    }
+
+    public void put(byte[] key, byte[] value) {
+        add(new Batch.Write(key, value));
+    }
+
+    public void delete(byte[] key) {
+        add(new Batch.Write(key, null));
+    }
+
+    public void add(Batch.Write write) {
+        Batch.Write replaced = writes.put(write.key(), write);
+        bytes += bytesOf(write) - (replaced == null ? 0 : bytesOf(replaced));
+    }
+
+    private static long bytesOf(Batch.Write write) {
+        byte[] value = write.value();
+        return (long) WRITE_OVERHEAD_BYTES + write.key().length + (value == null ? 0 : value.length);
+    }
+
+    /** The last change of each row, in the order of the keys. */
+    public Collection<Batch.Write> writes() {
+        return writes.values();
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+        NavigableMap<byte[], Batch.Write> range = writes.subMap(from, true, end, false);
+        Merge merge = new Merge(
+                (descending ? range.descendingMap() : range).values().iterator(), descending ? -1 : 1, visitor);
+        source.scan(from, end, descending, merge::onSourceRow);
+        merge.visitOwnUpTo(null);
+    }
+
+    private static final class Merge {
+        private final Iterator<Batch.Write> own;
+        private final int direction;
+        private final BiPredicate<byte[], byte[]> visitor;
+        private Batch.@Nullable Write next;
+        private boolean goesOn = true;
+
+        Merge(Iterator<Batch.Write> own, int direction, BiPredicate<byte[], byte[]> visitor) {
+            this.own = own;
+            this.direction = direction;
+            this.visitor = visitor;
+            next = own.hasNext() ? own.next() : null;
+        }
+
+        boolean onSourceRow(byte[] key, byte[] value) {
+            if (!visitOwnUpTo(key) && goesOn) {
+                goesOn = visitor.test(key, value);
+            }
+            return goesOn;
+        }
+
+        /** Returns whether the key itself was among them. Null stands for the end. */
+        boolean visitOwnUpTo(byte @Nullable [] key) {
+            boolean replaced = false;
+            while (goesOn
+                    && next != null
+                    && (key == null || direction * Arrays.compareUnsigned(next.key(), key) <= 0)) {
+                byte[] value = next.value();
+                replaced = Arrays.equals(next.key(), key);
+                goesOn = value == null || visitor.test(next.key(), value);
+                next = own.hasNext() ? own.next() : null;
+            }
+            return replaced;
+        }
+    }
+}

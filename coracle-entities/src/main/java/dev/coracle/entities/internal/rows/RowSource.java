@@ -1,0 +1,49 @@
+package dev.coracle.entities.internal.rows;
+
+import dev.coracle.Codec;
+import dev.coracle.entities.internal.format.Listing;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Rows in the order of their unsigned keys. Nobody changes the arrays. A failure of the storage is an {@code UncheckedIOException}. */
+public interface RowSource {
+    byte @Nullable [] get(byte[] key);
+
+    /** Visits the rows with {@code from <= key < end} until the visitor returns false. {@code from} must be before {@code end}. */
+    void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor);
+
+    default <T> @Nullable T get(byte[] key, Codec<T> codec) {
+        byte[] value = get(key);
+        return value == null ? null : codec.decode(value);
+    }
+
+    /** Reads rows until they reach a number or a size. Only what {@code mapper} makes of each is kept. */
+    default Listing list(
+            byte[] from, byte[] end, boolean descending, int limit, long fullBytes, BinaryOperator<byte[]> mapper) {
+        class Collector implements BiPredicate<byte[], byte[]> {
+            final List<Listing.Item> items = new ArrayList<>();
+            long bytes;
+            boolean hasMore;
+
+            @Override
+            public boolean test(byte[] key, byte[] value) {
+                hasMore = items.size() == limit || bytes >= fullBytes;
+                if (!hasMore) {
+                    byte[] kept = mapper.apply(key, value);
+                    items.add(new Listing.Item(key, kept));
+                    bytes += key.length + kept.length;
+                }
+                return !hasMore;
+            }
+        }
+        Collector found = new Collector();
+        if (Arrays.compareUnsigned(from, end) < 0) {
+            scan(from, end, descending, found);
+        }
+        return new Listing(found.items, found.hasMore);
+    }
+}

@@ -1,0 +1,87 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.rows.Overlay;
+import dev.coracle.entities.internal.work.BatchDraft;
+import dev.coracle.entities.internal.work.Outgoing;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What one command has done. Invariant: its batch has none of it before {@link #commit}. */
+public final class CommandDraft {
+    /** A timer or a sweep has its key in up to three rows, beside this much. */
+    private static final int STEP_OVERHEAD_BYTES = 160;
+
+    final RuleScope scope;
+    final Overlay rows;
+    final BatchDraft batch;
+    private final Outgoing outgoing = new Outgoing();
+    private final List<Runnable> steps = new ArrayList<>();
+    private long otherBytes;
+
+    public CommandDraft(BatchDraft batch) {
+        this.batch = batch;
+        scope = new RuleScope(batch.rows);
+        rows = new Overlay(scope);
+    }
+
+    void add(Batch.Write write) {
+        rows.add(write);
+        charge(0);
+    }
+
+    void add(Batch.Emit event) {
+        outgoing.add(event);
+        charge(0);
+    }
+
+    void add(Batch.Send message) {
+        outgoing.add(message);
+        charge(0);
+    }
+
+    void schedule(byte[] row, long timeMillis, byte[] command) {
+        addStep(
+                row,
+                command.length,
+                () -> batch.timers.put(row, new Stored.Timer(timeMillis, batch.nextId(), command)));
+    }
+
+    void cancel(byte[] row) {
+        addStep(row, 0, () -> batch.timers.remove(row));
+    }
+
+    void sweep(byte[] prefix) {
+        addStep(prefix, 0, () -> batch.chores.sweepLater(prefix));
+    }
+
+    private void addStep(byte[] row, int valueBytes, Runnable step) {
+        steps.add(step);
+        charge(3L * row.length + valueBytes + STEP_OVERHEAD_BYTES);
+    }
+
+    /** Counts further bytes, and fails the command if it has too many. */
+    void charge(long bytes) {
+        otherBytes += bytes;
+        long all = rows.bytes() + outgoing.bytes() + otherBytes;
+        if (all > Batch.MAX_COMMAND_BYTES) {
+            throw scope.fail(
+                    Problem.Kind.TOO_LARGE,
+                    "the command's rows, effects and kept result: " + all + " bytes, must not exceed "
+                            + Batch.MAX_COMMAND_BYTES
+                            + ". Nothing is changed; keep what grows in a table, and divide the work among several commands");
+        }
+    }
+
+    public Outgoing outgoing() {
+        return outgoing;
+    }
+
+    public void commit() {
+        rows.writes().forEach(batch.rows::add);
+        steps.forEach(Runnable::run);
+        batch.outgoing.addAll(outgoing);
+    }
+}

@@ -1,0 +1,77 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.entities.EntityView;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.Table;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.TableSchema;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link EntityView}. It reads and decodes the state only when that is asked for. */
+class EntityReader<S> implements EntityView<S> {
+    final Schema<S> schema;
+    final RuleScope scope;
+    private final RowSource rows;
+    private final String key;
+
+    private boolean loaded;
+    private Stored.@Nullable State stored;
+
+    EntityReader(Schema<S> schema, String key, RuleScope scope, RowSource rows) {
+        this.schema = schema;
+        this.key = key;
+        this.scope = scope;
+        this.rows = rows;
+    }
+
+    @Override
+    public final String key() {
+        return key;
+    }
+
+    @Override
+    public final boolean exists() {
+        scope.requireInside();
+        if (!loaded) {
+            setStored(rows.get(RowKeys.state(key), Stored.STATE));
+        }
+        return stored != null;
+    }
+
+    @Override
+    public final S state() {
+        return scope.decode(schema.states(), existing().value(), key);
+    }
+
+    @Override
+    public <K, V> Table.View<K, V> table(Table<K, V> table) {
+        return new TableRange<>(place(table));
+    }
+
+    final <K, V> TableRange.Place<K, V> place(Table<K, V> table) {
+        TableSchema<K, V> listed = schema.listed(table);
+        long incarnation = existing().incarnation();
+        return new TableRange.Place<>(listed, RowKeys.table(key, incarnation, table.name()), key, rows, scope, () -> {
+            if (existing().incarnation() != incarnation) {
+                throw new IllegalStateException("the entity was deleted since this table was opened; call table again");
+            }
+        });
+    }
+
+    final Stored.State existing() {
+        if (!exists()) {
+            throw new Refusal(Refusal.NOT_FOUND, Texts.quoted(key) + " does not exist in " + schema.name());
+        }
+        return Objects.requireNonNull(stored);
+    }
+
+    final void setStored(Stored.@Nullable State value) {
+        stored = value;
+        loaded = true;
+    }
+}

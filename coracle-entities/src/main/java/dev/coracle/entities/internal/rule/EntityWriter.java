@@ -1,0 +1,140 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.Table;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.schema.Schema;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link Entity}. */
+final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
+    /** Later times would overflow, and never come either. */
+    private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
+
+    private final String ownShards;
+    private final RuleRunner.Order order;
+    private final CommandDraft draft;
+
+    EntityWriter(Schema<S> schema, String ownShards, RuleRunner.Order order, CommandDraft draft) {
+        super(schema, order.key(), draft.scope, draft.rows);
+        this.ownShards = ownShards;
+        this.order = order;
+        this.draft = draft;
+    }
+
+    @Override
+    public void create(S state) {
+        if (exists()) {
+            throw new Refusal(Refusal.EXISTS, Texts.quoted(key()) + " exists already in " + schema.name());
+        }
+        set(state);
+    }
+
+    @Override
+    public void set(S state) {
+        byte[] value = schema.states().encode(Objects.requireNonNull(state, "state"));
+        Stored.State next = new Stored.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
+        draft.add(new Batch.Write(RowKeys.state(key()), Stored.STATE.encode(next)));
+        setStored(next);
+    }
+
+    @Override
+    public void delete() {
+        if (exists()) {
+            draft.sweep(RowKeys.of(RowKeys.OWNED, key(), existing().incarnation()));
+            draft.add(new Batch.Write(RowKeys.state(key()), null));
+            setStored(null);
+        }
+    }
+
+    @Override
+    public <K, V> Table.Rows<K, V> table(Table<K, V> table) {
+        return new TableRange.Writable<>(place(table), draft::add);
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.ofEpochMilli(draft.batch.nowMillis);
+    }
+
+    @Override
+    public int requiredApplicationVersion() {
+        return order.requiredVersion().getAsInt();
+    }
+
+    @Override
+    public <T> void emit(Topic<T> topic, T event) {
+        scope.requireInside();
+        draft.add(new Batch.Emit(topic.name(), topic.codec().encode(event)));
+    }
+
+    @Override
+    public void schedule(String name, Instant time, Command<S, ?> command) {
+        // A time in the past would move the index's cursor back over all entries that are done.
+        Instant due = time.isBefore(now()) ? now() : time.isAfter(LATEST) ? LATEST : time;
+        draft.schedule(
+                timerRow(name),
+                due.plusNanos(999_999).toEpochMilli(),
+                schema.requests().encode(command));
+    }
+
+    @Override
+    public void cancel(String name) {
+        if (exists()) {
+            draft.cancel(timerRow(name));
+        }
+    }
+
+    private byte[] timerRow(String name) {
+        Texts.checkKey("the name of a timer", name, 1);
+        return RowKeys.with(RowKeys.timers(key(), existing().incarnation()), name);
+    }
+
+    @Override
+    public <T> void send(EntityType<T> type, String key, Command<T, ?> command) {
+        post(type, key, command, null);
+    }
+
+    @Override
+    public <T> void send(EntityType<T> type, String key, Command<T, ?> command, Command<S, ?> refund) {
+        post(type, key, command, schema.requests().encode(refund));
+    }
+
+    private <T> void post(EntityType<T> type, String to, Command<T, ?> command, byte @Nullable [] refund) {
+        scope.requireInside();
+        boolean isOwnType = type.name().equals(schema.name());
+        Letter letter = new Letter(
+                to,
+                Schema.of(type).requests().encode(command),
+                key(),
+                schema.name(),
+                isOwnType ? "" : ownShards,
+                refund,
+                null);
+        Batch.Send message = Batch.Send.of(isOwnType ? ownShards : type.name(), type.name(), letter);
+        if (message.letter().length > Letter.MAX_BYTES) {
+            throw scope.fail(
+                    Problem.Kind.TOO_LARGE,
+                    "message and refund: " + message.letter().length + " bytes, must not exceed " + Letter.MAX_BYTES
+                            + ". Nothing is changed; send several smaller ones");
+        }
+        draft.add(message);
+    }
+
+    @Override
+    public Optional<Refusal> refundReason() {
+        return Optional.ofNullable(order.refundReason()).map(Problem::refusal);
+    }
+}

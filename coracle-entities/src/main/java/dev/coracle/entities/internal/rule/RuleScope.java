@@ -1,0 +1,95 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.schema.Values;
+import java.io.UncheckedIOException;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads of one run of a rule. It remembers what has gone wrong in them, so that a rule cannot catch the exception and go on as if the row
+ * were missing.
+ */
+public final class RuleScope implements RowSource {
+    private static final ThreadLocal<@Nullable RuleScope> CURRENT = new ThreadLocal<>();
+
+    private final RowSource rows;
+    private @Nullable Problem problem;
+    private @Nullable UncheckedIOException storageFailure;
+
+    RuleScope(RowSource rows) {
+        this.rows = rows;
+    }
+
+    /** A request would take effect even if the run is discarded, and waiting for it would block the shard. */
+    public static void refuseRequestInside() {
+        if (CURRENT.get() != null) {
+            throw new IllegalStateException(
+                    "a command or query must not make a request or wait for one; use Entity.send, or make the request after it has completed");
+        }
+    }
+
+    void enter() {
+        CURRENT.set(this);
+    }
+
+    /** Returns the first problem, if any, and throws a failure of the storage. */
+    @Nullable
+    Problem leave() {
+        CURRENT.set(null);
+        // One rule must not change how the next behaves.
+        Thread.interrupted();
+        if (storageFailure != null) {
+            throw storageFailure;
+        }
+        return problem;
+    }
+
+    void requireInside() {
+        if (!equals(CURRENT.get())) {
+            throw new IllegalStateException("an entity and its tables may be used only during run, and on its thread");
+        }
+    }
+
+    /** Fails the run, and returns the exception that should end it. */
+    RuntimeException fail(Problem.Kind kind, String text) {
+        if (problem == null) {
+            problem = Problem.of(kind, text);
+        }
+        return new IllegalStateException(text);
+    }
+
+    <T> T decode(Values<T> values, byte[] bytes, String entity) {
+        try {
+            return values.decode(bytes);
+        } catch (IllegalArgumentException e) {
+            throw fail(
+                    Problem.Kind.UNDECODABLE,
+                    "the leader cannot decode the " + values.role() + " for " + Texts.quoted(entity)
+                            + ". Nothing is changed; try again when all hosts run a version that can: "
+                            + e.getMessage());
+        }
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        try {
+            return rows.get(key);
+        } catch (UncheckedIOException e) {
+            storageFailure = e;
+            throw e;
+        }
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+        try {
+            rows.scan(from, end, descending, visitor);
+        } catch (UncheckedIOException e) {
+            storageFailure = e;
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Query;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The commands and queries of a type, each with the codec of its result. */
+public final class RequestTypes {
+    private final Class<?> root;
+    private final Values<Object> requests;
+    private final Map<Class<?>, Values<?>> results = new HashMap<>();
+
+    RequestTypes(Class<?> root, Class<?> state) {
+        if (!root.isInterface() || !root.isSealed()) {
+            throw new IllegalArgumentException("requests: " + root.getTypeName()
+                    + " must be a sealed interface that permits the commands and queries");
+        }
+        this.root = root;
+        requests = new Values<>("request", root);
+        add(root, state);
+    }
+
+    private void add(Class<?> request, Class<?> state) {
+        if (request.isInterface()) {
+            Stream.of(request.getPermittedSubclasses()).forEach(each -> add(each, state));
+            return;
+        }
+        boolean isCommand = Command.class.isAssignableFrom(request);
+        List<Type> arguments = argumentsOf(isCommand ? Command.class : Query.class, request, List.of());
+        if (isCommand == Query.class.isAssignableFrom(request)
+                || arguments.isEmpty()
+                || !arguments.get(0).equals(state)) {
+            String name = state.getSimpleName();
+            throw new IllegalArgumentException("requests: " + request.getTypeName() + " must implement either Command<"
+                    + name + ", RESULT> or Query<" + name + ", RESULT>");
+        }
+        results.put(request, new Values<>("result of " + request.getSimpleName(), arguments.get(1)));
+    }
+
+    /** The type arguments with which a type, which has the given ones, implements an interface; empty if it does not. */
+    private static List<Type> argumentsOf(Class<?> wanted, Class<?> type, List<Type> given) {
+        if (type.equals(wanted)) {
+            return given;
+        }
+        List<Type> variables = given.isEmpty() ? List.of() : List.<Type>of(type.getTypeParameters());
+        for (Type parent : type.getGenericInterfaces()) {
+            List<Type> found = parent instanceof ParameterizedType generic
+                    ? argumentsOf(
+                            wanted,
+                            (Class<?>) generic.getRawType(),
+                            Stream.of(generic.getActualTypeArguments())
+                                    .map(each -> variables.contains(each) ? given.get(variables.indexOf(each)) : each)
+                                    .toList())
+                    : argumentsOf(wanted, (Class<?>) parent, List.of());
+            if (!found.isEmpty()) {
+                return found;
+            }
+        }
+        return List.of();
+    }
+
+    public Values<Object> values() {
+        return requests;
+    }
+
+    /** Refuses a request that is not listed. */
+    public byte[] encode(Object request) {
+        requireListed(request);
+        return requests.encode(request);
+    }
+
+    @SuppressWarnings("unchecked") // The request's class has declared R.
+    public <R extends @Nullable Object> Values<R> resultOf(Object request) {
+        requireListed(request);
+        return (Values<R>) Objects.requireNonNull(
+                results.get(request instanceof Enum<?> constant ? constant.getDeclaringClass() : request.getClass()));
+    }
+
+    private void requireListed(Object request) {
+        if (!root.isInstance(Objects.requireNonNull(request, "request"))) {
+            throw new IllegalArgumentException("request: " + request.getClass().getTypeName()
+                    + " is not listed by its entity type; make it a record that implements " + root.getTypeName());
+        }
+    }
+
+    Stream<Values<?>> shapes() {
+        return Stream.concat(Stream.of(requests), results.values().stream());
+    }
+}

@@ -1,0 +1,70 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.Codec;
+import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.ParkedWork;
+import dev.coracle.entities.internal.format.Answer;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** The codec of a state, a row or a result. Callers send the checksum of its shape, and get the leader's shape only if that differs. */
+@SuppressWarnings({"unchecked", "NullAway"}) // The codec was made for T, and gives null only for a null.
+public final class Values<T extends @Nullable Object> {
+    public static final Values<EntityReport> REPORTS = new Values<>("report", EntityReport.class);
+    public static final Values<ParkedWork> PARKED = new Values<>("parked work", ParkedWork.class);
+
+    private final String role;
+    private final Codec.Shaped<@Nullable Object> codec;
+    private final byte[] shape;
+    private final int checksum;
+
+    Values(String role, Type type) {
+        this.role = role;
+        try {
+            codec = Codec.ofType(type);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the " + role + ": " + e.getMessage(), e);
+        }
+        shape = codec.shape();
+        checksum = Arrays.hashCode(shape);
+    }
+
+    /** Names it in errors, and in the stored shapes. */
+    public String role() {
+        return role;
+    }
+
+    public Codec<?> codec() {
+        return codec;
+    }
+
+    public int checksum() {
+        return checksum;
+    }
+
+    public byte[] encode(@Nullable Object value) {
+        return codec.encode(value);
+    }
+
+    /** Refuses unknown components, so that no rule writes a row back without them. */
+    public T decode(byte[] bytes) {
+        return (T) codec.decode(bytes);
+    }
+
+    public Answer answer(byte[] value, int callersChecksum) {
+        return new Answer(value, null, callersChecksum == checksum ? null : shape);
+    }
+
+    /** Decodes a value of an answer for its caller, without the components that this version lacks. */
+    public T read(byte[] value, Answer answer) {
+        try {
+            return (T) codec.decodeResult(value);
+        } catch (IllegalArgumentException e) {
+            if (answer.shape() == null) {
+                throw e;
+            }
+            return (T) codec.decodeResult(value, answer.shape());
+        }
+    }
+}

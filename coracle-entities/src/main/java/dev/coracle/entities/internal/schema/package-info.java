@@ -1,0 +1,5 @@
+/** The application's types and their codecs. */
+@NullMarked
+package dev.coracle.entities.internal.schema;
+
+import org.jspecify.annotations.NullMarked;

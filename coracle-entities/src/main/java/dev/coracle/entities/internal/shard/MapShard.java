@@ -1,0 +1,52 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.Codec;
+import dev.coracle.StateMachine;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.rows.MapRows;
+import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.schema.Schema;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/** A shard on the heap, for tests and simulations. */
+public final class MapShard implements ShardMachine {
+    private static final Codec<List<Batch.Write>> SNAPSHOTS = Codec.list(Codec.records(Batch.Write.class));
+
+    private final MapRows rows = new MapRows();
+    private final ShardState state;
+
+    public MapShard(EntityType<?> type, String group) {
+        this(type, group, UnaryOperator.identity());
+    }
+
+    /** The wrapper sees each access to the rows, and may let it fail. */
+    public MapShard(EntityType<?> type, String group, UnaryOperator<RowStore> wrapper) {
+        state = new ShardState(Schema.of(type), group, wrapper.apply(rows));
+    }
+
+    @Override
+    public ShardState state() {
+        return state;
+    }
+
+    public List<Batch.Write> rows() {
+        return rows.all();
+    }
+
+    @Override
+    public StateMachine.PinnedState snapshot() {
+        List<Batch.Write> pinned = rows.all();
+        return out -> out.write(SNAPSHOTS.encode(pinned));
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        rows.clear();
+        rows.write(SNAPSHOTS.decode(in.readAllBytes()));
+        state.load();
+    }
+}

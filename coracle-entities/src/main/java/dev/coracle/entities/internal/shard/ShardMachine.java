@@ -1,0 +1,55 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Recipient;
+import dev.coracle.effects.Returned;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Problem;
+import java.util.Optional;
+
+/** A shard as the framework sees it, wherever its rows are. */
+public interface ShardMachine extends DecidingStateMachine<Input, Answer>, QueryableStateMachine<Input, Answer> {
+    ShardState state();
+
+    @Override
+    default Answer apply(Input input, Effects<Input> effects) {
+        state().apply(input, effects);
+        return Answer.EMPTY;
+    }
+
+    /** A message that has not reached its shard becomes its refund in the sender's inbox. */
+    @Override
+    default Optional<Input> onReturned(Returned message) {
+        String shards = message.recipient();
+        Problem reason = Problem.refused(
+                message.kind() == Returned.Kind.RECIPIENT_DELETED ? Refusal.SHARDS_DELETED : Refusal.UNDELIVERED,
+                message.reason());
+        return message.commandFor(new Recipient<>(shards, shards, Input.CODEC, input -> 0, -1))
+                .flatMap(sent -> ((Letter) sent).returned(shards, reason));
+    }
+
+    @Override
+    default Optional<Input> decide(DecidingStateMachine.Turn<Input, Answer> turn) {
+        return state().batcher.next(state().head(), turn);
+    }
+
+    @Override
+    default Answer query(Input request) {
+        return state().queries.answer(request);
+    }
+
+    @Override
+    default long receivedBytes() {
+        return state().head().inboxBytes();
+    }
+
+    @Override
+    default long parked() {
+        return state().head().progress().parked();
+    }
+}

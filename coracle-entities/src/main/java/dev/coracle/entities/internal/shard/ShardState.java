@@ -1,0 +1,99 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Recipient;
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Head;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.leader.Batcher;
+import dev.coracle.entities.internal.leader.Queries;
+import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.rule.RuleRunner;
+import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.raft.Check;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** One replica of a shard. Applying an entry runs none of the application's code, and writes once. */
+public final class ShardState {
+    /** The effects of a batch are encoded already. */
+    private static final Codec<byte[]> ENCODED = Codec.of(bytes -> bytes, byte[]::clone);
+
+    final Batcher batcher;
+    final Queries queries;
+    private final RowStore rows;
+
+    /** Invariant: equal to its row. */
+    private volatile Head head = Head.NONE;
+
+    ShardState(Schema<?> schema, String group, RowStore rows) {
+        this.rows = rows;
+        RuleRunner<?> rules = new RuleRunner<>(schema, group);
+        batcher = new Batcher(schema, group, rules, rows);
+        queries = new Queries(schema.states(), rules, rows);
+    }
+
+    public Head head() {
+        return head;
+    }
+
+    /** Called when the rows have been replaced. */
+    void load() {
+        head = Objects.requireNonNullElse(rows.get(RowKeys.head(), Head.CODEC), Head.NONE);
+    }
+
+    void apply(Input input, Effects<Input> effects) {
+        long index = effects.entry().index();
+        Check.that(index > Math.max(head.basis(), head.receivedIndex()), "entry %d is not newer than the rows", index);
+        if (input instanceof Letter letter) {
+            byte[] value = Stored.LETTER.encode(letter);
+            write(
+                    List.of(new Batch.Write(RowKeys.inbox(index), value)),
+                    new Head(head.basis(), index, head.receivedBytes() + value.length, head.progress()));
+        } else {
+            accept((Batch) input, index, effects);
+        }
+    }
+
+    private void accept(Batch batch, long index, Effects<Input> effects) {
+        Check.that(
+                batch.basis() <= head.basis(),
+                "this replica lacks the batch of entry %d, since its last is that of entry %d. Replace the replica, and skip no entry",
+                batch.basis(),
+                head.basis());
+        if (batch.basis() < head.basis()) {
+            throw new CommandRefusedException("another batch has changed the shard since the command ran");
+        }
+        if (!effects.areActive()) {
+            throw new CommandRefusedException(
+                    "the shard's effects have not begun; do not set effectsSince for entities");
+        }
+        write(batch.writes(), new Head(index, head.receivedIndex(), head.receivedBytes(), batch.progress()));
+        Map<String, Topic<byte[]>> topics = new HashMap<>();
+        for (Batch.Emit emit : batch.events()) {
+            effects.emit(topics.computeIfAbsent(emit.topic(), name -> Topic.of(name, ENCODED)), emit.event());
+        }
+        for (Batch.Send send : batch.messages()) {
+            effects.send(
+                    new Recipient<>(send.shards(), send.type(), ENCODED, letter -> 0, -1).of(send.key()),
+                    send.letter());
+        }
+    }
+
+    private void write(List<Batch.Write> writes, Head next) {
+        List<Batch.Write> all = new ArrayList<>(writes.size() + 1);
+        all.add(new Batch.Write(RowKeys.head(), Head.CODEC.encode(next)));
+        all.addAll(writes);
+        rows.write(all);
+        head = next;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.GroupType;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.Values;
+import java.util.function.Function;
+
+/** Entity types as the types of groups. */
+public final class ShardTypes {
+    private ShardTypes() {}
+
+    public static GroupType<Input, Answer, ShardMachine> onDisk(EntityType<?> type) {
+        return of(type, group -> new RocksShard(Schema.of(type), group));
+    }
+
+    /** With any machines, such as {@link MapShard}s in a simulation. */
+    public static GroupType<Input, Answer, ShardMachine> of(
+            EntityType<?> type, Function<String, ShardMachine> machines) {
+        Schema<?> schema = Schema.of(type);
+        GroupType<Input, Answer, ShardMachine> groups =
+                named(type.name(), machines).replicas(schema.replicaCount());
+        for (Values<?> values : schema.shapes()) {
+            groups = groups.namedCodec(values.role(), values.codec());
+        }
+        return groups;
+    }
+
+    /** Needs neither the application's classes nor RocksDB. */
+    public static GroupType<Input, Answer, ShardMachine> ofClient(String name) {
+        return named(name, group -> {
+            throw new IllegalStateException("a client runs no shard");
+        });
+    }
+
+    private static GroupType<Input, Answer, ShardMachine> named(String name, Function<String, ShardMachine> machines) {
+        return GroupType.<Input, Answer, ShardMachine>of(name, machines, Input.CODEC, Answer.CODEC)
+                .maxEntryBytes(Batch.MAX_BYTES)
+                .commandCheck(ShardTypes::checkMessage);
+    }
+
+    /** The framework refuses proposals, but another group could send anything as a message. */
+    private static void checkMessage(Input input) {
+        if (!(input instanceof Letter)) {
+            throw new CommandRefusedException(
+                    "a shard of entities takes only calls, and the messages of other entities");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.rows.Overlay;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An index of rows by time, during one batch. What the batch adds becomes due in the next.
+ *
+ * <p>RocksDB steps over each deleted row until it is compacted. So a search begins at a stored cursor, behind all entries that are done. It ends a
+ * little after the present, since most of the later entries may have been cancelled, and looks further only after it has found nothing.
+ */
+final class Agenda {
+    private static final int PAGE = 64;
+
+    /** A search looks ahead by a second, and 16 times as far after each miss. After so many misses it has no end. */
+    private static final int MAX_MISSES = 4;
+
+    /** An entry, and the key of the row that it names. */
+    record Due(byte[] key, byte[] row) {
+        long timeMillis() {
+            return RowKeys.numberAt(key, 1);
+        }
+
+        long id() {
+            return RowKeys.numberAt(key, 1 + Long.BYTES);
+        }
+    }
+
+    private final byte kind;
+    private final Overlay rows;
+    private final long nowMillis;
+
+    /** Invariant: it has all applied entries before {@link #unread} that the batch has not removed. */
+    private final Deque<Due> page = new ArrayDeque<>();
+
+    private Progress.Cursor unread;
+    private Progress.Cursor firstAdded = Progress.Cursor.END;
+
+    Agenda(byte kind, Progress.Cursor cursor, Overlay rows, long nowMillis) {
+        this.kind = kind;
+        this.rows = rows;
+        this.nowMillis = nowMillis;
+        unread = cursor;
+    }
+
+    void add(long timeMillis, long id, byte[] row) {
+        rows.put(RowKeys.indexed(kind, timeMillis, id), row);
+        firstAdded = firstAdded.min(new Progress.Cursor(timeMillis, id, 0));
+    }
+
+    void remove(long timeMillis, long id) {
+        rows.delete(RowKeys.indexed(kind, timeMillis, id));
+    }
+
+    /** The first entry if it is due. It stays the first until it is removed. */
+    @Nullable
+    Due firstDue() {
+        while (first() == null && unread.timeMillis() <= nowMillis) {
+            read();
+        }
+        Due first = page.peek();
+        return first != null && first.timeMillis() <= nowMillis ? first : null;
+    }
+
+    byte @Nullable [] firstDueRow() {
+        Due due = firstDue();
+        return due == null ? null : due.row;
+    }
+
+    private @Nullable Due first() {
+        while (!page.isEmpty() && rows.hasDeleted(page.getFirst().key)) {
+            page.removeFirst();
+        }
+        return page.peek();
+    }
+
+    private void read() {
+        long endMillis = unread.misses() >= MAX_MISSES ? Long.MAX_VALUE : nowMillis + (1000L << (4 * unread.misses()));
+        rows.source()
+                .scan(
+                        RowKeys.indexed(kind, unread.timeMillis(), unread.id()),
+                        RowKeys.indexed(kind, endMillis, 0),
+                        false,
+                        (key, row) -> {
+                            page.add(new Due(key, row));
+                            return !isPageComplete();
+                        });
+        unread = isPageComplete()
+                ? new Progress.Cursor(
+                        page.getLast().timeMillis(), page.getLast().id() + 1, 0)
+                : new Progress.Cursor(endMillis, 0, page.isEmpty() ? unread.misses() + 1 : 0);
+    }
+
+    private boolean isPageComplete() {
+        return page.size() == PAGE || (!page.isEmpty() && page.getLast().timeMillis() > nowMillis);
+    }
+
+    /** Where the next batch begins. */
+    Progress.Cursor cursor() {
+        Due first = first();
+        return (first == null ? unread : new Progress.Cursor(first.timeMillis(), first.id(), 0)).min(firstAdded);
+    }
+}

@@ -1,0 +1,67 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.rows.Overlay;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/** Removes expired request keys, and the tables and timers of deleted entities. */
+public final class Chores {
+    private static final int ROWS_PER_SWEEP = 256;
+
+    private final Overlay rows;
+    private final Agenda index;
+    private final TimerRows timers;
+    private final LongSupplier ids;
+    private final long nowMillis;
+
+    Chores(Overlay rows, Agenda index, TimerRows timers, LongSupplier ids, long nowMillis) {
+        this.rows = rows;
+        this.index = index;
+        this.timers = timers;
+        this.ids = ids;
+        this.nowMillis = nowMillis;
+    }
+
+    /** A request key counts until it is removed, so its row is never replaced. The keys of a second are removed together. */
+    public void expireAfter(Duration time, byte[] row) {
+        index.add(((nowMillis + time.toMillis()) / 1000 + 1) * 1000, ids.getAsLong(), row);
+    }
+
+    /** Has an incarnation's rows removed, from a key on. */
+    public void sweepLater(byte[] from) {
+        index.add(nowMillis, ids.getAsLong(), from);
+    }
+
+    /** Does one that is due, and returns whether there was one. */
+    public boolean step() {
+        Agenda.Due due = index.firstDue();
+        if (due == null) {
+            return false;
+        }
+        index.remove(due.timeMillis(), due.id());
+        if (due.row()[0] == RowKeys.KEPT) {
+            rows.delete(due.row());
+        } else {
+            sweep(due.row());
+        }
+        return true;
+    }
+
+    private void sweep(byte[] from) {
+        byte[] end = RowKeys.of(RowKeys.OWNED, RowKeys.entityOf(from), RowKeys.numberOf(from) + 1);
+        Listing found = rows.list(from, end, false, ROWS_PER_SWEEP, Batch.FULL_BYTES, (key, value) -> value);
+        for (Listing.Item item : found.items()) {
+            if (RowKeys.isTimer(item.row())) {
+                timers.remove(item.row());
+            } else {
+                rows.delete(item.row());
+            }
+        }
+        if (found.hasMore()) {
+            sweepLater(found.items().get(found.items().size() - 1).row());
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Head;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.rows.Overlay;
+import dev.coracle.raft.Check;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/** The received messages in the order of the log, during one batch. Only the first is ever removed. */
+public final class Inbox {
+    private static final int PAGE = 64;
+
+    private final Overlay rows;
+    private final long receivedIndex;
+    private final Deque<Listing.Item> page = new ArrayDeque<>();
+    long takenIndex;
+    long takenBytes;
+
+    Inbox(Head head, Overlay rows) {
+        this.rows = rows;
+        receivedIndex = head.receivedIndex();
+        takenIndex = head.progress().takenIndex();
+        takenBytes = head.progress().takenBytes();
+    }
+
+    public Listing.@Nullable Item first() {
+        if (page.isEmpty() && takenIndex < receivedIndex) {
+            page.addAll(rows.source()
+                    .list(
+                            RowKeys.inbox(takenIndex + 1),
+                            RowKeys.inbox(receivedIndex + 1),
+                            false,
+                            PAGE,
+                            Listing.FULL_BYTES,
+                            (key, value) -> value)
+                    .items());
+        }
+        return page.peek();
+    }
+
+    public void remove(byte[] row) {
+        Listing.Item first = page.removeFirst();
+        Check.that(
+                Arrays.equals(first.row(), row),
+                "a message would overtake that of entry %d",
+                RowKeys.numberAt(first.row(), 1));
+        rows.delete(row);
+        takenIndex = RowKeys.numberAt(row, 1);
+        takenBytes += first.value().length;
+    }
+}

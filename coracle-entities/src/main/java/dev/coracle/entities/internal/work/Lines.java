@@ -1,0 +1,94 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.rows.Overlay;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The messages that wait behind a parked one. Invariant: an entity has a line exactly while a message to it is parked or waits. */
+public final class Lines {
+    /** Beyond this, messages with a refund are returned. The others still wait, since nothing else could take their place. */
+    public static final int LIMIT = 1000;
+
+    /** Lines are due at once, whatever the clock says. */
+    private static final long ALWAYS = Long.MIN_VALUE;
+
+    private static final Stored.Line EMPTY = new Stored.Line(0, 0, 0);
+
+    private final Overlay rows;
+    private final Agenda ready;
+    private final LongSupplier ids;
+
+    Lines(Overlay rows, Agenda ready, LongSupplier ids) {
+        this.rows = rows;
+        this.ready = ready;
+        this.ids = ids;
+    }
+
+    public boolean exists(String entity) {
+        return rows.get(RowKeys.of(RowKeys.LINE, entity)) != null;
+    }
+
+    public long length(String entity) {
+        Stored.Line line = of(entity);
+        return line.end() - line.first();
+    }
+
+    public void append(Letter letter) {
+        Stored.Line line = of(letter.to());
+        rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), Stored.LETTER.encode(letter));
+        set(letter.to(), new Stored.Line(line.first(), line.end() + 1, line.readyId()));
+    }
+
+    /** The row of the first message in a line that is no longer blocked. */
+    public byte @Nullable [] firstReady() {
+        byte[] line = ready.firstDueRow();
+        if (line == null) {
+            return null;
+        }
+        String entity = RowKeys.entityOf(line);
+        return RowKeys.of(RowKeys.WAITING, entity, of(entity).first());
+    }
+
+    public void removeFirst(String entity) {
+        Stored.Line line = of(entity);
+        rows.delete(RowKeys.of(RowKeys.WAITING, entity, line.first()));
+        if (line.first() + 1 < line.end()) {
+            set(entity, new Stored.Line(line.first() + 1, line.end(), line.readyId()));
+        } else {
+            ready.remove(ALWAYS, line.readyId());
+            rows.delete(RowKeys.of(RowKeys.LINE, entity));
+        }
+    }
+
+    void block(String entity) {
+        Stored.Line line = of(entity);
+        if (line.readyId() != 0) {
+            ready.remove(ALWAYS, line.readyId());
+        }
+        set(entity, new Stored.Line(line.first(), line.end(), 0));
+    }
+
+    void unblock(String entity) {
+        Stored.Line line = of(entity);
+        byte[] row = RowKeys.of(RowKeys.LINE, entity);
+        if (line.first() == line.end()) {
+            rows.delete(row);
+        } else {
+            long id = ids.getAsLong();
+            ready.add(ALWAYS, id, row);
+            set(entity, new Stored.Line(line.first(), line.end(), id));
+        }
+    }
+
+    private Stored.Line of(String entity) {
+        return Objects.requireNonNullElse(rows.get(RowKeys.of(RowKeys.LINE, entity), Stored.LINE), EMPTY);
+    }
+
+    private void set(String entity, Stored.Line line) {
+        rows.put(RowKeys.of(RowKeys.LINE, entity), Stored.LINE.encode(line));
+    }
+}

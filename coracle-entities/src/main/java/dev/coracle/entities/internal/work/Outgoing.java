@@ -1,0 +1,35 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Batch;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The events and messages of a command or of a batch. */
+public final class Outgoing {
+    final List<Batch.Emit> events = new ArrayList<>();
+    final List<Batch.Send> messages = new ArrayList<>();
+    private long bytes;
+
+    public void add(Batch.Emit event) {
+        events.add(event);
+        bytes += event.bytes();
+    }
+
+    public void add(Batch.Send message) {
+        messages.add(message);
+        bytes += message.bytes();
+    }
+
+    public void addAll(Outgoing later) {
+        later.events.forEach(this::add);
+        later.messages.forEach(this::add);
+    }
+
+    public boolean hasMessages() {
+        return !messages.isEmpty();
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+}

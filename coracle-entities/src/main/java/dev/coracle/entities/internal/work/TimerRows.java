@@ -1,0 +1,51 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.rows.Overlay;
+import org.jspecify.annotations.Nullable;
+
+/** The timers. Invariant: each is either in the index of timers, or parked under its id. */
+public final class TimerRows {
+    private final Overlay rows;
+    private final Agenda index;
+    private final Parking parking;
+
+    TimerRows(Overlay rows, Agenda index, Parking parking) {
+        this.rows = rows;
+        this.index = index;
+        this.parking = parking;
+    }
+
+    public byte @Nullable [] firstDue() {
+        return index.firstDueRow();
+    }
+
+    public void put(byte[] row, Stored.Timer timer) {
+        remove(row);
+        rows.put(row, Stored.TIMER.encode(timer));
+        index.add(timer.timeMillis(), timer.id(), row);
+    }
+
+    /** Does nothing if there is no such timer. */
+    public void remove(byte[] row) {
+        Stored.Timer timer = rows.get(row, Stored.TIMER);
+        if (timer != null) {
+            rows.delete(row);
+            index.remove(timer.timeMillis(), timer.id());
+            parking.remove(new WorkId(RowKeys.entityOf(row), timer.id()));
+        }
+    }
+
+    /** Takes a timer that is being parked out of the index. */
+    public void suspend(long timeMillis, long id) {
+        index.remove(timeMillis, id);
+    }
+
+    /** False once the entity has been deleted, even if it was created again. */
+    public boolean hasOwner(byte[] row) {
+        Stored.State state = rows.get(RowKeys.state(RowKeys.entityOf(row)), Stored.STATE);
+        return state != null && state.incarnation() == RowKeys.numberOf(row);
+    }
+}

@@ -1,0 +1,313 @@
+package dev.coracle.entities;
+
+import static dev.coracle.entities.Account.BOOKED;
+import static dev.coracle.entities.Account.NOTES;
+import static dev.coracle.entities.Account.TYPE;
+import static dev.coracle.entities.Account.broken;
+import static dev.coracle.entities.Account.rule;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.RaftException;
+import dev.coracle.contracts.Mutations;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.RecordingEffects;
+import dev.coracle.entities.Account.Book;
+import dev.coracle.entities.Account.Bookings;
+import dev.coracle.entities.Account.Open;
+import dev.coracle.entities.Account.Pay;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Head;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.local.LocalTurn;
+import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.Values;
+import dev.coracle.entities.internal.shard.MapShard;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Drives one shard batch by batch. */
+class ShardTest {
+    private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
+    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final List<Batch> batches = new ArrayList<>();
+    private MapShard shard = new MapShard(TYPE, "accounts/0");
+    private Instant now = Instant.ofEpochSecond(1_000_000);
+
+    private static byte[] bytes(Object request) {
+        return Schema.of(TYPE).requests().encode(request);
+    }
+
+    private LocalTurn.LocalCall queue(Input request) {
+        var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.SINGLE);
+        calls.add(call);
+        return call;
+    }
+
+    private LocalTurn.LocalCall call(Command<Account, ?> command) {
+        return queue(new Input.Call("ann", bytes(command), 0, null));
+    }
+
+    private void receive(byte[] command) {
+        shard.apply(new Letter("ann", command, "bob", "accounts", "", null, null), log);
+    }
+
+    private Batch decide() {
+        return (Batch) shard.decide(new LocalTurn(calls, now, 0)).orElse(null);
+    }
+
+    private void settle() {
+        for (Batch batch = decide(); batch != null; batch = decide()) {
+            batches.add(batch);
+            shard.apply(batch, log);
+        }
+    }
+
+    @Test
+    void onlyABatchOnTheLastOneIsAccepted() {
+        call(new Open(1));
+        Batch first = decide();
+        call(new Open(2));
+        Batch rival = decide();
+        assertThat(shard.query(new Input.Find("ann", 0)).value()).isEmpty();
+        shard.apply(first, log);
+        assertThatThrownBy(() -> shard.apply(rival, log)).isInstanceOf(CommandRefusedException.class);
+        call(new Open(3));
+        Batch refusal = decide();
+        assertThat(refusal.writes()).isEmpty();
+        assertThatThrownBy(() -> new MapShard(TYPE, "accounts/0").apply(refusal, log))
+                .hasMessageContaining("lacks the batch");
+    }
+
+    @Test
+    void callsTimersAndMessagesShareABoundedBatch() {
+        call(new Open(0));
+        call(rule(account ->
+                IntStream.range(0, 600).forEach(i -> account.schedule("t" + i, now.plusSeconds(1), new Book(1)))));
+        settle();
+        now = now.plusSeconds(1);
+        for (int i = 0; i < 600; i++) {
+            call(new Book(2));
+            receive(bytes(new Book(3)));
+        }
+        assertThat(decide().events().stream()
+                        .collect(Collectors.groupingBy(emit -> emit.event()[7], Collectors.counting()))
+                        .values())
+                .containsExactly(512L, 512L, 512L);
+        for (int i = 0; i < 6; i++) {
+            String key = "n" + i;
+            int size = i % 2 == 0 ? 300_000 : 1_048_000;
+            call(rule(account -> account.table(NOTES).put(key, "x".repeat(size))));
+        }
+        settle();
+        assertThat(batches.stream()
+                        .mapToInt(batch -> Input.CODEC.encode(batch).length)
+                        .max()
+                        .orElseThrow())
+                .isBetween(1 << 20, Batch.MAX_BYTES);
+    }
+
+    @Test
+    void aDeletedEntityLeavesNoRowAndRunsNoTimer() {
+        queue(new Input.Call("ann", bytes(new Open(0)), 0, "key"));
+        call(rule(account -> {
+            account.schedule("bad", now, broken());
+            for (int i = 0; i < 700; i++) {
+                account.table(NOTES).put("n" + i, "");
+                account.schedule("t" + i, now.plusMillis(5), new Book(1));
+            }
+        }));
+        settle();
+        assertThat(shard.parked()).isOne();
+        var again = call(rule(account -> {
+            account.delete();
+            account.create(new Account(0));
+            assertThat(account.table(NOTES).first(1).entries()).isEmpty();
+        }));
+        shard.apply(decide(), log);
+        now = now.plus(Duration.ofDays(2));
+        settle();
+        assertThat(again.outcome().orElseThrow().problem()).isNull();
+        assertThat(shard.rows()).extracting(row -> (char) row.key()[0]).containsExactly('H', 's');
+        assertThat(shard.parked()).isZero();
+        assertThat(log.events(BOOKED)).isEmpty();
+    }
+
+    @Test
+    void aFailureOfTheStorageDiscardsTheBatchEvenIfTheRuleCatchesIt() {
+        shard = new MapShard(TYPE, "accounts/0", rows -> new RowStore() {
+            @Override
+            public byte[] get(byte[] key) {
+                throw new UncheckedIOException(new IOException("disk"));
+            }
+
+            @Override
+            public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+                rows.scan(from, end, descending, visitor);
+            }
+
+            @Override
+            public void write(List<Batch.Write> writes) {
+                rows.write(writes);
+            }
+        });
+        call(rule(account -> assertThatThrownBy(account::state)));
+        assertThatThrownBy(this::decide).isInstanceOf(UncheckedIOException.class);
+    }
+
+    record Later(long cents, String owner) {}
+
+    @Test
+    void aRowOfALaterVersionIsNeverShortenedButCallersReadIt() {
+        byte[] later = Codec.records(Later.class).encode(new Later(5, "Ann"));
+        shard.apply(
+                new Batch(
+                        0,
+                        Head.NONE.progress(),
+                        List.of(new Batch.Write(RowKeys.state("ann"), Stored.STATE.encode(new Stored.State(1, later)))),
+                        List.of(),
+                        List.of()),
+                log);
+        var call = call(rule(account -> {
+            assertThatThrownBy(account::state);
+            account.set(new Account(0));
+        }));
+        settle();
+        RaftException failure = call.outcome().orElseThrow().problem().exception();
+        assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.RETRY);
+        assertThat(failure).hasMessageContaining("cannot decode the state for \"ann\"");
+        Answer found = shard.query(new Input.Find("ann", 0));
+        assertThat(found.value()).isEqualTo(later);
+        assertThat(Schema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
+        var newer = Codec.ofType(Later[].class);
+        assertThat(Codec.ofType(Account[].class)
+                        .decodeResult(newer.encode(new Later[] {new Later(1, "a"), new Later(2, "b")}), newer.shape()))
+                .isEqualTo(new Account[] {new Account(1), new Account(2)});
+    }
+
+    @Test
+    void anOrdinaryCallCannotAdministerOrCarryABatch() {
+        call(new Open(1));
+        var forged = List.of(queue(decide()), queue(new Input.Inspect("ann", 0)));
+        settle();
+        assertThat(forged)
+                .allMatch(call -> call.outcome().orElseThrow().problem().text().contains("cannot be sent in this way"));
+    }
+
+    private static List<Input> requests() {
+        return List.of(
+                new Input.Call("ann", bytes(new Pay("bob", 1)), 7, "key"),
+                new Input.Ask("ann", bytes(new Bookings()), 7),
+                new Input.Find("ann", 7),
+                new Input.ListStates("", 5, 7),
+                new Input.Inspect("ann", 7),
+                new Input.ListParked(new WorkId("a", 1), 5, 7),
+                new Input.Unpark(new WorkId("ann", 9), true),
+                new Letter("ann", bytes(new Book(1)), "bob", "shops", "shops", bytes(new Book(1)), null));
+    }
+
+    /** Sends a request in the way that its kind takes. */
+    private Answer serve(Input request) {
+        if (request instanceof Input.Ask || request instanceof Input.Find || request instanceof Input.ListStates) {
+            return shard.query(request);
+        }
+        var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
+        if (request instanceof Letter) {
+            shard.apply(request, log);
+        } else {
+            calls.add(call);
+        }
+        settle();
+        return call.outcome().orElse(Answer.EMPTY);
+    }
+
+    /** The batches have a mark, and every kind of row. Released bytes must stay readable: add a file instead of changing this one. */
+    @Test
+    void theFormatsAreThoseOfTheFixture() throws IOException {
+        receive(bytes(new Book(1)));
+        receive(bytes(new Open(9)));
+        settle();
+        call(rule(account -> account.schedule("fee", now.plusSeconds(9), new Book(-1))));
+        receive(new byte[] {9});
+        receive(bytes(new Book(2)));
+        settle();
+        List<String> lines = new ArrayList<>();
+        HexFormat hex = HexFormat.of();
+        for (Input request : Stream.concat(
+                        requests().stream(), Stream.of(new Input.Call("eve", bytes(new Book(1)), 7, "key")))
+                .toList()) {
+            lines.add("request " + hex.formatHex(Input.CODEC.encode(request)));
+            Answer answer = serve(request);
+            // The report of a command that cannot be decoded has a line number.
+            if (!(request instanceof Input.Inspect || request instanceof Input.ListParked)) {
+                lines.add("answer " + hex.formatHex(Answer.CODEC.encode(answer)));
+            }
+        }
+        serve(new Input.Unpark(
+                RowKeys.workIdOf(shard.rows().stream()
+                        .map(Batch.Write::key)
+                        .filter(key -> key[0] == RowKeys.PARKED)
+                        .findFirst()
+                        .orElseThrow()),
+                true));
+        lines.add("report " + hex.formatHex(Answer.CODEC.encode(serve(new Input.Inspect("ann", 7)))));
+        batches.forEach(batch -> lines.add("batch " + hex.formatHex(Input.CODEC.encode(batch))));
+        lines.add("head "
+                + hex.formatHex(shard.rows().stream()
+                        .filter(row -> row.key()[0] == 'H')
+                        .findFirst()
+                        .orElseThrow()
+                        .value()));
+
+        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/formats-1.txt")));
+    }
+
+    @Test
+    void noMutatedRequestStopsTheShard() {
+        call(new Open(1000));
+        settle();
+        Mutations mutations = new Mutations("requests", 1);
+        for (Input request :
+                Stream.concat(requests().stream(), batches.stream()).toList()) {
+            mutations.read(Input.CODEC.encode(request), 300, 16 << 20, bytes -> {
+                Input decoded;
+                try {
+                    decoded = Input.CODEC.decode(bytes);
+                } catch (IllegalArgumentException refused) {
+                    return false;
+                }
+                return Answer.CODEC.encode(serve(decoded)).length > 0;
+            });
+        }
+        mutations.read(Answer.CODEC.encode(serve(new Input.Inspect("ann", 7))), 500, 4 << 20, bytes -> {
+            try {
+                Answer answer = Answer.CODEC.decode(bytes);
+                return Values.REPORTS.read(answer.orThrow(), answer) != null;
+            } catch (IllegalArgumentException | RaftException refused) {
+                return false;
+            }
+        });
+    }
+}
