@@ -135,7 +135,7 @@ public final class RaftNode implements AutoCloseable {
         AtomicLong releasableIndex = new AtomicLong();
         storageWriter = new StorageWriter(settings, log, writes, written, releasableIndex, lifecycle, this::helpLoop);
         applier = new Applier(
-                settings, stateMachine, snapshots, work, done, lifecycle, this::helpLoop, RestoreException::new);
+                settings, stateMachine, snapshots, work, done, lifecycle, this::onApplierDone, RestoreException::new);
         snapshotWriter =
                 new SnapshotWriter(settings, snapshots, snapshotWork, snapshotResults, lifecycle, this::wakeLoop);
         Channels channels = new Channels(
@@ -173,6 +173,10 @@ public final class RaftNode implements AutoCloseable {
 
     private void wakeLoop() {
         loop.wake();
+    }
+
+    private void onApplierDone(long appliedIndex) {
+        loop.onApplierDone(appliedIndex);
     }
 
     private void helpLoop() {

@@ -42,7 +42,10 @@ final class RealPools implements World.Pools {
     @Override
     public World.Threads forGroup(String group, boolean reserved) {
         return new GroupThreads(
-                group, reserved, task -> pools.execute(Kind.CALLBACK, task), task -> pools.execute(Kind.CODEC, task));
+                group,
+                reserved,
+                task -> pools.execute(Kind.CALLBACK, task),
+                task -> pools.execute(reserved ? Kind.RESERVED : Kind.APPLY, task));
     }
 
     @Override

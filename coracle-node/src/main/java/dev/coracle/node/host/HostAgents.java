@@ -38,8 +38,13 @@ public final class HostAgents {
      */
     public HostAgents(LogStore log, Runnable flush, Clock clock, Consumer<Throwable> onError) {
         this.clock = clock;
-        loops = new Rounds("loop", clock, true, flush, onError);
+        loops = new Rounds("loop", clock, true, () -> endRound(flush), onError);
         writes = new SharedWrites(log, loops, clock, onError);
+    }
+
+    private void endRound(Runnable flush) {
+        writes.agent().dispatchReady();
+        flush.run();
     }
 
     /** Returns the agent that runs every ready event loop, and then flushes once. It never blocks. */

@@ -32,14 +32,13 @@ import org.slf4j.LoggerFactory;
 public final class HostPools implements AutoCloseable {
     /** The pools. They are separate, so that work of one kind can wait for work of another. */
     public enum Kind {
-        /** State machines and listeners. All shards of a type may block at once, for example on one database. */
+        /** State machines, listeners and codecs. All shards of a type may block at once, for example on one database. */
         APPLY(Math.min(8, Runtime.getRuntime().availableProcessors()), MAX_THREADS),
         /** Snapshots, reads of old entries, helpers of housekeeping, workers, and the stops of replicas. */
         SLOW(3, MAX_THREADS),
         /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
         RESERVED(2, 64),
-        /** The codecs and checks of requests and replies, through one queue for each group. */
-        CODEC(2, MAX_THREADS),
+
         /** The callbacks of futures. */
         CALLBACK(2, 256);
 
@@ -52,8 +51,8 @@ public final class HostPools implements AutoCloseable {
         }
     }
 
-    /** The most threads of a pool that runs state machines. It suffices if each of 256 groups blocks two. */
-    private static final int MAX_THREADS = 520;
+    /** The most threads of a pool that runs state machines. It suffices if each of 256 groups blocks three. */
+    private static final int MAX_THREADS = 776;
 
     /** How long a node's stop waits for its state machine. */
     private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;

@@ -91,8 +91,21 @@ public final class Burst {
     /** Whether the timer watches this batch. Only then is it ever in {@link #WAITING}. */
     private final boolean watched;
 
+    private final int hash = Thread.currentThread().hashCode();
+
     private Burst(boolean watched) {
         this.watched = watched;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other;
+    }
+
+    /** The identity hash of an object whose monitor is held would inflate that monitor. */
+    @Override
+    public int hashCode() {
+        return hash;
     }
 
     private static ScheduledThreadPoolExecutor newTimer() {
@@ -209,10 +222,15 @@ public final class Burst {
         return next;
     }
 
-    /** Runs and removes all deferred flushes. If one throws, the rest stay queued for the timer. */
+    /** Runs and removes all deferred flushes, also if one throws. */
     private void drain(Consumer<Flush> how) {
         for (Flush next = take(); next != null; next = take()) {
-            how.accept(next);
+            try {
+                how.accept(next);
+            } catch (RuntimeException | Error e) {
+                drain(how);
+                throw e;
+            }
         }
     }
 

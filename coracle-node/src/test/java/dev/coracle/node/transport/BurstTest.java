@@ -106,6 +106,19 @@ class BurstTest {
     }
 
     @Test
+    void aFlushThatThrowsDoesNotLoseTheOthers() {
+        AtomicInteger runs = new AtomicInteger();
+        assertThatThrownBy(() -> Burst.runUnwatched(2, () -> {
+                    Burst.defer(() -> {
+                        throw new OutOfMemoryError("on purpose");
+                    });
+                    Burst.defer(runs::incrementAndGet);
+                }))
+                .hasMessage("on purpose");
+        assertThat(runs).hasValue(1);
+    }
+
+    @Test
     void anItemThatThrowsEndsTheBurstWithItsFlushes() {
         CompletableFuture<Boolean> flushed = new CompletableFuture<>();
         assertThatThrownBy(() -> Burst.run(2, () -> {

@@ -253,7 +253,7 @@ final class HarnessBugs {
                     "requests outlive their deadlines",
                     ENDS,
                     "node/internal/request/OpenRequests.java",
-                    "        wheel.expire(nowNanos, this::expire);\n",
+                    "        wheel.expire(nowNanos, expire);\n",
                     ""),
             new Mutant(
                     "an entry that a snapshot has swallowed is lost",

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.BiFunction;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,9 @@ public final class Applier extends ApplicationAgent {
     private final Clock clock;
     private final Queue<ApplyWork> work;
     private final Queue<ApplyWork> finished;
-    private final Runnable wakeLoop;
+
+    /** Tells the event loop of finished tasks, and of the applied index. */
+    private final LongConsumer onDone;
     /** Creates the {@code RestoreException} for a snapshot that cannot be restored; its constructor is not public. */
     private final BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure;
 
@@ -69,7 +72,7 @@ public final class Applier extends ApplicationAgent {
             Queue<ApplyWork> work,
             Queue<ApplyWork> finished,
             Lifecycle lifecycle,
-            Runnable wakeLoop,
+            LongConsumer onDone,
             BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure) {
         super("apply", lifecycle);
         this.group = settings.group;
@@ -80,7 +83,7 @@ public final class Applier extends ApplicationAgent {
         this.clock = settings.storageClock;
         this.work = work;
         this.finished = finished;
-        this.wakeLoop = wakeLoop;
+        this.onDone = onDone;
         this.restoreFailure = restoreFailure;
     }
 
@@ -116,7 +119,7 @@ public final class Applier extends ApplicationAgent {
             count++;
         }
         if (count > 0) {
-            wakeLoop.run();
+            onDone.accept(appliedIndex);
         }
         return count;
     }

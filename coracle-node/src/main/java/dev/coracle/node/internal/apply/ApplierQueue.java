@@ -4,8 +4,10 @@ import dev.coracle.node.internal.request.Request;
 import dev.coracle.node.internal.work.ApplyWork;
 import dev.coracle.node.internal.work.Channels;
 import dev.coracle.raft.Check;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,9 @@ public final class ApplierQueue {
      * grow without bound because the node limits its unapplied entries and unfinished requests.
      */
     static final int CAPACITY = 1024;
+
+    private static final int LITTLE_BYTES = 4 << 10;
+    private static final int TASK_BYTES = 64;
 
     private final Queue<ApplyWork> work;
     private final Queue<ApplyWork> done;
@@ -41,6 +46,9 @@ public final class ApplierQueue {
      * {@link #CAPACITY}, which bounds the queues to and from that thread.
      */
     private int outstanding;
+
+    /** Roughly the bytes of the tasks that were added since there were none. */
+    private long weight;
 
     /** The applied index that the state machine will have reached after all queued work. */
     private long lastIndex;
@@ -68,6 +76,7 @@ public final class ApplierQueue {
     /** Adds a task for the state machine. It waits here until {@link #feed} hands it to the state machine's thread. */
     public void add(ApplyWork newWork) {
         backlog.add(newWork);
+        weight += weightOf(newWork);
         changes += changesMembers(newWork) ? 1 : 0;
         if (backlog.size() >= sweepSize) {
             backlog.removeIf(old -> old instanceof ApplyWork.Reads reads
@@ -79,6 +88,25 @@ public final class ApplierQueue {
     /** Tells whether the state machine's thread has unfinished tasks. */
     public boolean isBusy() {
         return outstanding > 0;
+    }
+
+    /** Tells whether the unfinished tasks are only a few small commands and reads. */
+    public boolean holdsLittle() {
+        return weight < LITTLE_BYTES;
+    }
+
+    private static long weightOf(ApplyWork task) {
+        if (task instanceof ApplyWork.Entries batch && batch.changes.isEmpty()) {
+            List<Entry> entries = batch.message.entries();
+            long bytes = TASK_BYTES;
+            for (int i = 0; i < entries.size() && bytes < LITTLE_BYTES; i++) {
+                bytes += entries.get(i).encodedSize();
+            }
+            return bytes;
+        }
+        return task instanceof ApplyWork.Reads reads
+                ? (long) TASK_BYTES * reads.reads().size()
+                : LITTLE_BYTES;
     }
 
     /** Tells whether a configuration change is waiting to be handed to the state machine's thread. */
@@ -93,7 +121,7 @@ public final class ApplierQueue {
     /** Queues the restore of the state machine from a durable snapshot. */
     public void restore(SnapshotMetadata snapshot) {
         lastIndex = snapshot.index();
-        backlog.add(new ApplyWork.Restore(snapshot));
+        add(new ApplyWork.Restore(snapshot));
     }
 
     /** Hands as many waiting tasks to the state machine's thread as its queue can hold, and wakes that thread. */
@@ -119,9 +147,10 @@ public final class ApplierQueue {
     /** Returns the next task that the state machine's thread has finished, or null if there is none. */
     @Nullable
     public ApplyWork takeDone() {
-        ApplyWork next = done.poll();
+        ApplyWork next = outstanding == 0 ? null : done.poll();
         if (next != null) {
             outstanding--;
+            weight = outstanding == 0 && backlog.isEmpty() ? 0 : weight;
         }
         return next;
     }

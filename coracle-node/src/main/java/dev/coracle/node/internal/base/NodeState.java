@@ -123,9 +123,20 @@ public final class NodeState {
                 || shown.leader() != leader
                 || shown.term() != term
                 || shown.commit() != commit
-                || shown.applied() != applied
+                || shown.applied() < applied
                 || !shown.configuration().equals(configuration)) {
-            view = new NodeView(role, leader, term, commit, applied, configuration);
+            synchronized (this) {
+                view = new NodeView(role, leader, term, commit, Math.max(applied, view.applied()), configuration);
+            }
+        }
+    }
+
+    /** Shows an applied index before the event loop knows it. Called by the applier; the commit index must have been published. */
+    public synchronized void publishApplied(long index) {
+        NodeView shown = view;
+        if (index > shown.applied()) {
+            view = new NodeView(
+                    shown.role(), shown.leader(), shown.term(), shown.commit(), index, shown.configuration());
         }
     }
 }

@@ -32,6 +32,7 @@ import dev.coracle.node.internal.propose.UncommittedEntries;
 import dev.coracle.node.internal.read.LeaderLease;
 import dev.coracle.node.internal.read.LinearizableReads;
 import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.read.ReadQuorum;
 import dev.coracle.node.internal.request.OpenRequests;
 import dev.coracle.node.internal.request.Request;
 import dev.coracle.node.internal.request.RequestQueue;
@@ -58,6 +59,7 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.ReadState;
 import dev.coracle.raft.Ready;
 import dev.coracle.raft.SnapshotMetadata;
+import java.lang.invoke.VarHandle;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +80,9 @@ public final class Loop extends NodeAgent {
     /** After this time a stopped loop repeats the cleanup, which may have failed on a full heap. */
     private static final long STOPPED_REST_NANOS = 1_000_000_000;
 
+    /** A turn with less work than this has reached the limit of none of its steps. */
+    private static final int SMALL_TURN = 256;
+
     private final long id;
     private final RaftObserver raftObserver;
     private final StorageObserver observer;
@@ -88,6 +93,9 @@ public final class Loop extends NodeAgent {
     private final Inbox inbox;
     private final Shares shares;
     private final long tickNanos;
+
+    /** Whether the largest request is admitted while a few small ones that were answered still count. */
+    private final boolean hasSpareBytes;
 
     private final NodeState nodeState;
     private final Ticks ticks;
@@ -114,6 +122,7 @@ public final class Loop extends NodeAgent {
     private final LeaderHandover handover;
 
     private final Outbox outbox;
+    private final ReadQuorum readQuorum;
     private final SnapshotCoordinator snapshots;
     private final LogAllowance allowance;
     private final Compaction compaction;
@@ -127,6 +136,12 @@ public final class Loop extends NodeAgent {
     private final StatusReporter statusReporter;
 
     private volatile Runnable help = this::wake;
+
+    /**
+     * Whether the applier's finished tasks can wait for the next turn, which comes with a tick at the latest. Their callers have
+     * been answered, so a host spends no turn on them unless they hold something up.
+     */
+    private volatile boolean collectsLater;
 
     /** Whether other nodes' loops run on the same thread. Set before the first turn. */
     private boolean sharesThread;
@@ -161,6 +176,7 @@ public final class Loop extends NodeAgent {
         this.inbox = inbox;
         this.shares = shares;
         this.tickNanos = settings.tickNanos;
+        hasSpareBytes = settings.maxPendingBytes - settings.maxProposalBytes >= 1 << 20;
         HardState hardState = log.recoveredState();
         SnapshotMetadata recovered = log.snapshotMetadata();
 
@@ -187,6 +203,7 @@ public final class Loop extends NodeAgent {
         failover = new FastFailover(settings, core, nodeState, promise, health);
         handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests);
         outbox = new Outbox(settings, core, transport, writes, lease, promise, peers, failover);
+        readQuorum = new ReadQuorum(id, nodeState);
 
         allowance = new LogAllowance(settings, store::spareBytes);
         var schedule = new SnapshotSchedule(settings, allowance, recovered);
@@ -244,6 +261,7 @@ public final class Loop extends NodeAgent {
                 failover,
                 peers,
                 readiness,
+                readQuorum,
                 transport.takesNewerChanges());
         requestIntake = new RequestIntake(
                 settings,
@@ -322,9 +340,14 @@ public final class Loop extends NodeAgent {
         // either. The node acts like a paused process, and catches up on the ticks when it continues.
         boolean room = writes.hasRoom();
         long tickBefore = ticks.now();
-        int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
+        long leaderBefore = nodeState.leader();
+        long termBefore = nodeState.term();
+        boolean overloaded = threadIsOverloaded.getAsBoolean();
+        int work = takeWritten(nowNanos) + takeApplied(nowNanos);
+        int rareWork = snapshots.takeResult();
         if (room) {
-            work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
+            rareWork += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos);
+            work += messageIntake.take(nowNanos);
         }
         // Fast failover starts an early election after a leader's crash. It runs even if the queue of disk writes is
         // full, since its expired timer would otherwise keep this thread spinning. A full queue does no harm here: fast
@@ -332,8 +355,9 @@ public final class Loop extends NodeAgent {
         failover.advance(nowNanos);
         unwritten.releaseWritten();
         log.lent().retry(nodeState.applied(), core);
-        batchingDelay.setOverloaded(threadIsOverloaded.getAsBoolean());
+        batchingDelay.setOverloaded(overloaded);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
+        readQuorum.askOnlyQuorum(overloaded && ticks.now() == tickBefore);
         work += handleReadies(nowNanos);
         uncommitted.release(core.committed());
         snapshots.startDueWork(nowNanos);
@@ -345,11 +369,13 @@ public final class Loop extends NodeAgent {
             outbox.flush();
         }
         readsAtIndex.queueReached();
+        nodeState.publish();
+        rareWork += planCollection();
         // Wake the state machine's thread first, so that it works while the messages are being sent.
         applier.feed();
         // Behind other loops a commit takes longer than the usual delay of its announcement.
-        outbox.expectMore(
-                sharesThread && proposals.size() + openRequests.waiting().size() > 0);
+        outbox.expectMore(overloaded
+                || (sharesThread && proposals.size() + openRequests.waiting().size() > 0));
         if (outbox.restNanos(nowNanos) == 0) {
             outbox.sendCommitUpdates();
         }
@@ -361,13 +387,39 @@ public final class Loop extends NodeAgent {
         }
         readiness.update();
         peers.update();
-        nodeState.publish();
         if (sharesThread && nodeState.isLeader()) {
             ticks.restAsLeader();
         } else if (sharesThread) {
             ticks.restAsFollower(promise.promisedAtTick());
         }
-        return work;
+        boolean mayHaveLeftWork = !room
+                || rareWork > 0
+                || work >= SMALL_TURN
+                || nodeState.leader() != leaderBefore
+                || nodeState.term() != termBefore
+                || !openRequests.waiting().isEmpty();
+        return sharesThread && !mayHaveLeftWork ? 0 : work + rareWork;
+    }
+
+    /** Decides about {@link #collectsLater}. Returns 1 if the applier may have just finished something without a signal. */
+    private int planCollection() {
+        boolean later =
+                sharesThread && hasSpareBytes && applier.lastIndex() == core.committed() && applier.holdsLittle();
+        if (later == collectsLater) {
+            return 0;
+        }
+        collectsLater = later;
+        return later ? 0 : 1;
+    }
+
+    /** Called by the applier when it has finished tasks. */
+    public void onApplierDone(long appliedIndex) {
+        VarHandle.fullFence();
+        if (collectsLater) {
+            nodeState.publishApplied(appliedIndex);
+        } else {
+            help();
+        }
     }
 
     /** Gives back what the node holds of its host's budgets, or keeps in memory outside them, without needing it. */
@@ -452,7 +504,7 @@ public final class Loop extends NodeAgent {
 
     private int takeFetched() {
         int count = 0;
-        FetchWork done = channels.fetched().poll();
+        FetchWork done = log.isFetching() ? channels.fetched().poll() : null;
         while (done != null) {
             count++;
             log.onFetched(done, core::entriesFetched);
@@ -557,7 +609,7 @@ public final class Loop extends NodeAgent {
                 if (snapshots.approveTransfer(install)) {
                     outbox.send(install, nowNanos);
                 }
-            } else if (!isForwardedReadIndex(message)) {
+            } else if (!isForwardedReadIndex(message) && readQuorum.maybeSend(message)) {
                 if (message instanceof Message.TimeoutNow) {
                     lease.end(message.term());
                 }

@@ -12,6 +12,7 @@ import dev.coracle.node.internal.message.Outbox;
 import dev.coracle.node.internal.read.LeaseWaiver;
 import dev.coracle.node.internal.read.LinearizableReads;
 import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.read.ReadQuorum;
 import dev.coracle.node.internal.snapshot.SnapshotCleanup;
 import dev.coracle.node.internal.storage.CommittedEntries;
 import dev.coracle.node.internal.storage.LentEntries;
@@ -49,6 +50,7 @@ final class MessageIntake {
     private final FastFailover failover;
     private final PeerMonitor peers;
     private final Readiness readiness;
+    private final ReadQuorum readQuorum;
     private final boolean supportsConfChangeV2;
 
     MessageIntake(
@@ -67,6 +69,7 @@ final class MessageIntake {
             FastFailover failover,
             PeerMonitor peers,
             Readiness readiness,
+            ReadQuorum readQuorum,
             boolean supportsConfChangeV2) {
         this.id = settings.id;
         this.core = core;
@@ -83,6 +86,7 @@ final class MessageIntake {
         this.failover = failover;
         this.peers = peers;
         this.readiness = readiness;
+        this.readQuorum = readQuorum;
         this.supportsConfChangeV2 = supportsConfChangeV2;
     }
 
@@ -98,6 +102,7 @@ final class MessageIntake {
             count++;
             peers.received(message, nowNanos);
             lent.received(message);
+            readQuorum.received(message);
             // While too many disk writes are unfinished, drop appends. Waiting for the disk would also block the
             // heartbeats that arrive after them. Dropping is safe, because the leader sends the entries again.
             boolean diskBusy = message instanceof Message.Append && !writes.hasRoomForEntries();

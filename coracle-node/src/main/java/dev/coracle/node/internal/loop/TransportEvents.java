@@ -31,6 +31,8 @@ final class TransportEvents {
     private final CommitStallDetector commitStalls;
     private final FastFailover failover;
 
+    private boolean reachedLimit;
+
     TransportEvents(
             NodeSettings settings,
             RawNode core,
@@ -54,6 +56,9 @@ final class TransportEvents {
      * handled.
      */
     int take(long nowNanos) {
+        if (!inbox.takeHasEvents() && !reachedLimit) {
+            return 0;
+        }
         int count = 0;
         Map.Entry<Long, byte[]> note = inbox.pollNote();
         while (note != null) {
@@ -84,6 +89,7 @@ final class TransportEvents {
             count++;
             failover.connectionRefused(peer, nowNanos);
         }
+        reachedLimit = count >= TURN_LIMIT;
         return count;
     }
 }

@@ -84,6 +84,9 @@ public final class Inbox implements Transport.Inbound {
     /** The data that each peer last attached to a heartbeat or heartbeat reply. Newer data replaces older data. */
     private final ConcurrentSkipListMap<Long, byte[]> notes = new ConcurrentSkipListMap<>();
 
+    /** Set after a note, a report or a refusal was added. */
+    private volatile boolean hasEvents;
+
     private volatile Runnable wakeUp = () -> {};
     private volatile Runnable help = () -> {};
 
@@ -165,7 +168,7 @@ public final class Inbox implements Transport.Inbound {
     public void unreachable(long messageGroup, long peer) {
         if (messageGroup == group) {
             unreachable.put(peer, new Message.Unreachable(peer));
-            wakeUp.run();
+            announce(wakeUp);
         }
     }
 
@@ -173,7 +176,7 @@ public final class Inbox implements Transport.Inbound {
     public void connectionRefused(long messageGroup, long peer) {
         if (messageGroup == group) {
             refusals.add(peer);
-            wakeUp.run();
+            announce(wakeUp);
         }
     }
 
@@ -181,7 +184,7 @@ public final class Inbox implements Transport.Inbound {
     public void snapshotStatus(long messageGroup, long peer, boolean failed) {
         if (messageGroup == group) {
             snapshotStatus.put(peer, new Message.SnapshotStatus(peer, failed));
-            wakeUp.run();
+            announce(wakeUp);
         }
     }
 
@@ -191,8 +194,22 @@ public final class Inbox implements Transport.Inbound {
         // Limit the number of senders, so that nodes outside the cluster cannot make this map grow without bound.
         if (valid && (notes.size() < MAX_NOTES || notes.containsKey(from))) {
             notes.put(from, note);
-            wakeUp.run();
+            announce(help);
         }
+    }
+
+    private void announce(Runnable signal) {
+        hasEvents = true;
+        signal.run();
+    }
+
+    /** Tells whether notes, reports or refusals have come since the last call. The event loop must then poll them all. */
+    public boolean takeHasEvents() {
+        boolean any = hasEvents;
+        if (any) {
+            hasEvents = false;
+        }
+        return any;
     }
 
     /**

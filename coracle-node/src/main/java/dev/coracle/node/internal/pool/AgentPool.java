@@ -5,6 +5,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.internal.base.Logging;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,12 +43,42 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
 
     private @Nullable Handle last;
 
+    private BooleanSupplier dispatchesLater = () -> false;
+
     AgentPool(Clock clock) {
         this.clock = clock;
     }
 
-    /** Finds a thread for an agent that has become ready. The caller holds the lock. */
+    /** Finds a thread for the agents that are ready. The caller holds the lock. */
     abstract void dispatch();
+
+    /**
+     * Lets a thread make many agents ready before another one is woken, which would otherwise take the processor from it for each
+     * agent, and go back to sleep.
+     *
+     * @param condition true for a thread that is certain to call {@link #dispatchReady} soon
+     */
+    public final void dispatchLaterIf(BooleanSupplier condition) {
+        synchronized (lock) {
+            dispatchesLater = condition;
+        }
+    }
+
+    /** Finds a thread if any agent is ready. */
+    public final void dispatchReady() {
+        synchronized (lock) {
+            if (first != null) {
+                dispatch();
+            }
+        }
+    }
+
+    /** Sees to it that an agent that has become ready gets a thread. The caller holds the lock. */
+    void onReady() {
+        if (!dispatchesLater.getAsBoolean()) {
+            dispatch();
+        }
+    }
 
     /**
      * Adds an agent, and makes it ready for its first turn.
@@ -68,7 +99,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
             timers.reserve(agents + 1);
             agents++;
             append(handle, now);
-            dispatch();
+            onReady();
         }
     }
 
@@ -198,7 +229,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         Handle next;
 
         // The outcome of the latest turn. Accessed only by the runner.
-        private long turnEndNanos;
+        long turnEndNanos;
+        long turnNanos;
         private long restNanos;
         private boolean finished;
 
@@ -222,7 +254,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
                 long now = clock.nanoTime();
                 synchronized (lock) {
                     if (signal(this, now) && dispatch) {
-                        dispatch();
+                        onReady();
                     }
                 }
             }
@@ -244,6 +276,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
                     busy = !withdrawn && agent.doWork(turnEndNanos) != 0;
                     turnEndNanos = clock.nanoTime();
                 }
+                turnNanos = turnEndNanos - start;
                 if (busy) {
                     signalled = true;
                 } else if (!finished) {

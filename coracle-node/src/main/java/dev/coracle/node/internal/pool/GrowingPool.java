@@ -3,8 +3,10 @@ package dev.coracle.node.internal.pool;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.transport.Burst;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -24,6 +26,9 @@ import org.slf4j.LoggerFactory;
 public final class GrowingPool extends AgentPool {
     /** How often the timekeeper looks at the workers while agents wait. */
     static final long LOOK_NANOS = 5_000_000;
+
+    /** For so long, a worker runs one agent after another before it passes their output on and wakes a second worker. */
+    private static final long BATCH_NANOS = 250_000;
 
     /** A turn is long after this many looks. Looks are counted, so that a pause of the process makes no turn long. */
     private static final int LONG_LOOKS = 4;
@@ -71,8 +76,26 @@ public final class GrowingPool extends AgentPool {
     private long grewNanos;
     private boolean closed;
 
-    /** Tells whether the calling thread will call {@link #dispatchReady} soon. */
-    private BooleanSupplier dispatchesLater = () -> false;
+    private final Burst.Flush wakeWorkers = new Burst.Flush() {
+        // The thread that has deferred this is held up, so each agent that waits gets a worker.
+        @Override
+        public void flush() {
+            synchronized (lock) {
+                int coming = arriving;
+                for (Handle ready = first; ready != null && !idle.isEmpty(); ready = ready.next) {
+                    if (coming-- <= 0) {
+                        wakeWorker();
+                    }
+                }
+                watchQueue();
+            }
+        }
+
+        @Override
+        public void flushAtEnd() {
+            dispatchReady();
+        }
+    };
 
     /** Whether the latest attempt to start a worker failed. Accessed only by the timekeeper. */
     private boolean startFailed;
@@ -112,39 +135,27 @@ public final class GrowingPool extends AgentPool {
         }
     }
 
-    /**
-     * Lets a thread make many agents ready before any worker is woken. Otherwise a worker would take the processor from that
-     * thread for each agent, and go back to sleep.
-     *
-     * @param condition true for a thread that is certain to call {@link #dispatchReady} soon
-     */
-    public void dispatchLaterIf(BooleanSupplier condition) {
-        synchronized (lock) {
-            dispatchesLater = condition;
+    @Override
+    void onReady() {
+        if (!maybeWakeLater()) {
+            super.onReady();
         }
     }
 
-    /** Finds threads for all ready agents. */
-    public void dispatchReady() {
-        synchronized (lock) {
-            int coming = arriving;
-            for (Handle ready = first; ready != null && !idle.isEmpty(); ready = ready.next) {
-                if (coming-- <= 0) {
-                    wakeWorker();
-                }
-            }
-            watchQueue();
+    private boolean maybeWakeLater() {
+        try {
+            return Burst.deferBehindOthers(wakeWorkers);
+        } catch (OutOfMemoryError e) {
+            return false;
         }
     }
 
+    /** One worker suffices, since it wakes others if it does not get through the queue quickly. */
     @Override
     void dispatch() {
-        if (dispatchesLater.getAsBoolean()) {
-            return;
-        }
         if (idle.isEmpty()) {
             watchQueue();
-        } else {
+        } else if (arriving == 0) {
             wakeWorker();
         }
     }
@@ -165,7 +176,7 @@ public final class GrowingPool extends AgentPool {
     }
 
     private boolean mayGrow() {
-        return arriving == 0 && workers.size() < maxThreads;
+        return arriving == 0 && idle.isEmpty() && workers.size() < maxThreads;
     }
 
     private long nextLook(Handle waiting) {
@@ -352,6 +363,7 @@ public final class GrowingPool extends AgentPool {
     /** A thread that runs one ready agent after another. Its fields are written under the lock. */
     private final class Worker {
         private final Thread thread;
+        private final Runnable runBatch = this::runBatch;
 
         // Whether this worker is in the idle list, and whether it is counted as arriving.
         private boolean isIdle;
@@ -360,6 +372,9 @@ public final class GrowingPool extends AgentPool {
         // The agent that this worker has taken and not yet settled, and when it last looked for one.
         private @Nullable Handle taken;
         private long takenNanos;
+
+        /** Whether further agents were ready then. */
+        private boolean othersWait;
 
         /** Set by the worker without the lock. A wait for the pool's own lock is no reason to grow. */
         private volatile boolean inTurn;
@@ -409,13 +424,7 @@ public final class GrowingPool extends AgentPool {
                     arriving--;
                 }
                 if (taken != null) {
-                    settle(taken);
-                    taken = null;
-                    looks = 0;
-                    long timerNanos = untilTimer(now);
-                    if (timerNanos < FOREVER_NANOS) {
-                        wakeTimekeeperBy(now + timerNanos);
-                    }
+                    release(taken, now);
                 } else if (now - takenNanos >= keepAliveNanos) {
                     // It has been idle for long, so the agents that made it wait do not need it.
                     history = 0;
@@ -430,22 +439,60 @@ public final class GrowingPool extends AgentPool {
                     }
                     return false;
                 }
-                taken = takeFirst();
-                takenNanos = now;
+                take(now);
                 setIdle(taken == null);
-                watchQueue();
                 sleepNanos = workers.size() > baseThreads ? keepAliveNanos : FOREVER_NANOS;
             }
             if (taken == null) {
                 sleep(sleepNanos);
             } else {
+                Burst.run(othersWait ? 2 : 1, runBatch);
+            }
+            return true;
+        }
+
+        private void runBatch() {
+            long endNanos = takenNanos + BATCH_NANOS;
+            Handle agent;
+            do {
+                agent = Objects.requireNonNull(taken);
+                if (othersWait && (agent.turnNanos > BATCH_NANOS || !maybeWakeLater())) {
+                    dispatchReady();
+                }
                 // The flag would close any file that the agent uses on this thread.
                 Thread.interrupted();
                 inTurn = true;
-                taken.turn(Integer.MAX_VALUE);
+                agent.turn(Integer.MAX_VALUE);
                 inTurn = false;
+            } while (othersWait && agent.turnEndNanos - endNanos < 0 && maybeTakeAfter(agent));
+        }
+
+        private boolean maybeTakeAfter(Handle done) {
+            synchronized (lock) {
+                if (first == null) {
+                    return false;
+                }
+                release(done, done.turnEndNanos);
+                take(done.turnEndNanos);
+                return true;
             }
-            return true;
+        }
+
+        private void take(long now) {
+            taken = takeFirst();
+            takenNanos = now;
+            othersWait = first != null;
+            watchQueue();
+        }
+
+        private void release(Handle done, long now) {
+            settle(done);
+            taken = null;
+            looks = 0;
+            long timerNanos = untilTimer(now);
+            if (timerNanos < FOREVER_NANOS) {
+                wakeTimekeeperBy(now + timerNanos);
+            }
         }
 
         private void setIdle(boolean value) {

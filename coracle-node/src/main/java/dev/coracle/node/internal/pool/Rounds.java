@@ -15,7 +15,10 @@ public final class Rounds extends AgentPool implements Agent {
     private static final int CALLS_PER_TURN = 2;
 
     /** A round of more agents than this shows that the host is busy. */
-    private static final int BUSY_AGENTS = 8;
+    private static final int BUSY_AGENTS = 4;
+
+    /** A round of more agents than this is worth a pause. */
+    private static final int PACED_AGENTS = 8;
 
     private static final long BUSY_NANOS = 10_000_000;
 
@@ -131,7 +134,7 @@ public final class Rounds extends AgentPool implements Agent {
             }
             if (count > BUSY_AGENTS) {
                 busyUntilNanos = nowNanos + BUSY_NANOS;
-                pausing = !acceptsHelp;
+                pausing = !acceptsHelp && count > PACED_AGENTS;
                 resumeNanos = nowNanos + PACE_NANOS;
             }
         }

@@ -40,10 +40,11 @@ public final class SharedWrites {
         this.loops = loops;
         this.onError = onError;
         rounds = new Rounds("storage", clock, false, this::syncAndFinish, onError);
+        rounds.dispatchLaterIf(loops::isBeforeAction);
     }
 
     /** Returns the agent that runs the rounds. */
-    public Agent agent() {
+    public Rounds agent() {
         return rounds;
     }
 

@@ -18,6 +18,11 @@ final class DeadlineWheel {
     /** Empty until the first request. A bucket is created when it is first used. */
     private @Nullable Anchor[] buckets = {};
 
+    private int size;
+
+    /** While there are requests, none has an earlier deadline. It spares a look at the buckets if the wheel is often empty. */
+    private long earliestNanos;
+
     private long lastSlice;
     private boolean started;
 
@@ -43,6 +48,9 @@ final class DeadlineWheel {
             last.next = request;
         }
         anchor.previous = request;
+        if (size++ == 0 || request.deadlineNanos - earliestNanos < 0) {
+            earliestNanos = request.deadlineNanos;
+        }
     }
 
     /** Removes a request, and returns whether it was in the wheel. */
@@ -56,6 +64,7 @@ final class DeadlineWheel {
         after.previous = before;
         request.previous = null;
         request.next = null;
+        size--;
         return true;
     }
 
@@ -66,7 +75,8 @@ final class DeadlineWheel {
             started = true;
             lastSlice = slice - BUCKETS;
         }
-        if (slice == lastSlice) {
+        if (slice == lastSlice || size == 0 || earliestNanos - nowNanos > 0) {
+            lastSlice = slice;
             return;
         }
         // Start with the time slice in which the previous scan ended. That slice was not over then, so it may still
@@ -80,6 +90,9 @@ final class DeadlineWheel {
 
     /** Returns the time until {@link #expire} may find a request, or {@code maxNanos} if that is less. */
     long restNanos(long nowNanos, long maxNanos) {
+        if (size == 0 || earliestNanos - nowNanos >= maxNanos) {
+            return maxNanos;
+        }
         for (long slice = lastSlice; slice - lastSlice < BUCKETS; slice++) {
             long rest = (slice + 1) * sliceNanos - nowNanos;
             if (rest >= maxNanos || !started) {

@@ -6,6 +6,7 @@ import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayDeque;
+import java.util.function.Consumer;
 
 /**
  * Tracks each request from its arrival in the event loop until it ends, enforces its deadline, and holds the requests
@@ -19,6 +20,7 @@ public final class OpenRequests {
     private final long id;
     private final NodeState nodeState;
     private final RequestQueue queue;
+    private final Consumer<Request<?>> expire = this::expire;
 
     /**
      * All tracked requests, ordered by deadline. A request stays here until {@link #forget} is called for it. This is
@@ -120,7 +122,7 @@ public final class OpenRequests {
      * Called at the end of each iteration of the event loop.
      */
     public void endTurn(long nowNanos) {
-        wheel.expire(nowNanos, this::expire);
+        wheel.expire(nowNanos, expire);
         sweepWaiting();
         if (releasedBytes > 0) {
             queue.release(releasedBytes);

@@ -45,6 +45,9 @@ public final class SnapshotCoordinator {
     private final SnapshotCleanup cleanup;
     private final Compaction compaction;
 
+    /** The number of tasks whose results the snapshot writer owes. */
+    private int outstanding;
+
     public SnapshotCoordinator(
             NodeSettings settings,
             RawNode core,
@@ -82,10 +85,11 @@ public final class SnapshotCoordinator {
     public int takeResult() {
         // The metadata of a finished snapshot must be written to the log, so wait while the queue of disk writes is
         // full.
-        if (!writes.hasRoom()) {
+        if (outstanding == 0 || !writes.hasRoom()) {
             return 0;
         }
         SnapshotWork.Result result = channels.snapshotResults().poll();
+        outstanding -= result == null ? 0 : 1;
         if (result instanceof SnapshotWork.Outcome outcome) {
             onSnapshotOutcome(outcome);
         } else if (result instanceof SnapshotWork.Cleaned cleaned) {
@@ -246,6 +250,7 @@ public final class SnapshotCoordinator {
 
     private void handToSnapshotWriter(SnapshotWork work) {
         Check.that(channels.snapshotWork().offer(work), "the snapshot writer's queue is full");
+        outstanding++;
         channels.wakeSnapshotWriter().run();
     }
 }

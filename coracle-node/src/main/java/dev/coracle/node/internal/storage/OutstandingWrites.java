@@ -230,7 +230,7 @@ public final class OutstandingWrites {
      */
     @Nullable
     public WriteWork takeDone() {
-        WriteWork done = written.poll();
+        WriteWork done = count == 0 ? null : written.poll();
         if (done != null) {
             count--;
             finished++;

@@ -214,6 +214,10 @@ public final class StoredLog implements Storage {
         fitShare();
     }
 
+    public boolean isFetching() {
+        return !fetching.isEmpty();
+    }
+
     public boolean hasCachedEntries() {
         return tailBytes > 0;
     }

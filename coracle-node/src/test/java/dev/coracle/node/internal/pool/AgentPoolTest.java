@@ -479,7 +479,7 @@ class AgentPoolTest {
             new Probe().add();
         }
 
-        assertThat(isOverloadedAfter(rounds, 100, 8, 0)).as("small rounds").isFalse();
+        assertThat(isOverloadedAfter(rounds, 100, 4, 0)).as("small rounds").isFalse();
         assertThat(isOverloadedAfter(rounds, 100, 9, 9 * MILLI)).as("rare ones").isFalse();
         assertThat(isOverloadedAfter(rounds, 100, 9, 6 * MILLI)).isTrue();
         assertThat(isOverloadedAfter(rounds, 30, 1, 0)).as("soon afterwards").isFalse();
@@ -506,6 +506,22 @@ class AgentPoolTest {
 
         woken.wake.run();
         woken.awaitCalls(3);
+    }
+
+    @Test
+    void anAgentThatBlocksLeavesTheRestOfItsBatchToAnIdleWorker() {
+        startGrowing(2, 2);
+        CompletableFuture<Boolean> both = new CompletableFuture<>();
+        Probe first = new Probe().does(both::join).add().awaitCalls(1);
+        Probe second = new Probe().does(() -> both.complete(true)).addAndRest();
+        first.does(gate::join);
+
+        Burst.runUnwatched(2, () -> {
+            first.wake.run();
+            second.wake.run();
+        });
+
+        second.awaitCalls(2);
     }
 
     /** Moves the clock until the condition holds. */
