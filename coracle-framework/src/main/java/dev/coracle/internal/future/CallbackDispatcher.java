@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * pending promises. Node threads never call the application's executor, so it may block, reject, or run a callback
  * inline.
  *
- * <p>A callback may wait for another promise of the same batch. Each thread therefore starts a second one before it
- * works on a batch, which takes over the rest if the first blocks, and otherwise finds nothing to do.
+ * <p>A callback may wait for another promise of the same batch. So if a batch takes more than a moment, further threads
+ * take over the rest.
  */
 public final class CallbackDispatcher implements Executor {
     private final World.Threads threads;
@@ -137,12 +137,17 @@ public final class CallbackDispatcher implements Executor {
             promise = previous;
         }
         Collections.reverse(batch);
-        deliverBatch(batch, new AtomicInteger());
+        Burst.run(batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
     }
 
     private void deliverBatch(List<Promise<?>> batch, AtomicInteger next) {
-        if (next.get() < batch.size() - 1) {
-            start(() -> deliverBatch(batch, next));
+        Burst.Flush share = () -> {
+            if (next.get() < batch.size()) {
+                start(() -> deliverBatch(batch, next));
+            }
+        };
+        if (next.get() < batch.size() - 1 && !Burst.defer(share)) {
+            share.flush();
         }
         for (int i = next.getAndIncrement(); i < batch.size(); i = next.getAndIncrement()) {
             deliver(batch.get(i));

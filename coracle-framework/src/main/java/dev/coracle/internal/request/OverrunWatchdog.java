@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
 public final class OverrunWatchdog {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Requests seldom run until their deadlines, so the routes of a busy host are checked only this often. */
+    private static final long LONG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** A request that runs application code. */
     public interface Request {
         long deadlineNanos();
@@ -27,6 +30,9 @@ public final class OverrunWatchdog {
 
     private boolean scheduled;
 
+    /** When the scheduled check is due. A check for another time has been replaced, and does nothing. */
+    private volatile long dueNanos;
+
     OverrunWatchdog(Route route) {
         this.route = route;
     }
@@ -35,17 +41,33 @@ public final class OverrunWatchdog {
     public void enter(Request request) {
         synchronized (this) {
             running.add(request);
-            if (scheduled || route.hasStopped()) {
+            if ((scheduled && dueNanos - request.deadlineNanos() <= 0) || route.hasStopped()) {
+                return;
+            }
+        }
+        checkWithin(
+                request.deadlineNanos() - route.nanoTime() < LONG_INTERVAL_NANOS
+                        ? CHECK_INTERVAL_NANOS
+                        : LONG_INTERVAL_NANOS);
+    }
+
+    private void checkWithin(long delayNanos) {
+        long atNanos = route.nanoTime() + delayNanos;
+        synchronized (this) {
+            if (scheduled && dueNanos - atNanos <= 0) {
                 return;
             }
             scheduled = true;
+            dueNanos = atNanos;
         }
-        scheduleCheck();
-    }
-
-    private void scheduleCheck() {
         try {
-            route.schedule(this::check, CHECK_INTERVAL_NANOS);
+            route.schedule(
+                    () -> {
+                        if (dueNanos == atNanos) {
+                            check();
+                        }
+                    },
+                    delayNanos);
         } catch (OutOfMemoryError e) {
             // The request can go on unwatched. The next one schedules the check.
             synchronized (this) {
@@ -71,10 +93,9 @@ public final class OverrunWatchdog {
                     .toList();
             overdue.forEach(running::remove);
             reschedule = !running.isEmpty();
-            scheduled = reschedule;
         }
         if (reschedule) {
-            scheduleCheck();
+            checkWithin(CHECK_INTERVAL_NANOS);
         }
         overdue.forEach(Request::overran);
     }

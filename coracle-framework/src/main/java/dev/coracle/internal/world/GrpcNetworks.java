@@ -67,6 +67,8 @@ public final class GrpcNetworks implements World.Networks {
         if (host) {
             // Hundreds of groups fill the queue for a host that has stopped reading, however little each has under way.
             config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
+            // With few processors, a second thread only adds wake-ups.
+            config.ioThreads(Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1);
         }
         if (binding.raftServiceHandler() != null) {
             config.raftServiceHandler(binding.raftServiceHandler());
@@ -75,6 +77,10 @@ public final class GrpcNetworks implements World.Networks {
             config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
         }
         GrpcTransport transport = GrpcTransport.bind(config.build());
+        if (host) {
+            // Each group has a queue for its codecs.
+            transport.client().completeBundlesInline();
+        }
         return new GrpcNetwork(transport, binding.clusterId(), host);
     }
 
@@ -85,11 +91,15 @@ public final class GrpcNetworks implements World.Networks {
 
     @Override
     public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
-        return new GrpcCaller(GrpcClient.open(
+        GrpcClient client = GrpcClient.open(
                 0,
                 clusterKind,
                 credentials == null ? InsecureChannelCredentials.create() : credentials,
-                maxCalls(clusterKind)));
+                maxCalls(clusterKind));
+        if (clusterKind.equals(Kinds.HOST)) {
+            client.completeBundlesInline();
+        }
+        return new GrpcCaller(client);
     }
 
     private record GrpcNetwork(GrpcTransport transport, long ownCluster, boolean host) implements Network {

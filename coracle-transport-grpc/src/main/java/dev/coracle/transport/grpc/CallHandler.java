@@ -59,4 +59,12 @@ public interface CallHandler {
     default long reservedRequestBytes() {
         return 0;
     }
+
+    /**
+     * Tells whether {@link #handle} only passes requests of a kind on, and never waits. Those that come in bundles are then admitted
+     * and handled on the thread that reads the socket, which saves waking another one. None by default.
+     */
+    default boolean neverBlocks(int kind) {
+        return false;
+    }
 }

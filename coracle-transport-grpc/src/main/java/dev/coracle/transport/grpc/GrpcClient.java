@@ -127,6 +127,14 @@ public final class GrpcClient implements AutoCloseable {
         return send(clusterId, address, kind, request, timeout, true);
     }
 
+    /**
+     * Lets the futures of {@link #callInBundle} complete on the thread that reads the socket, which saves waking another one. Their
+     * callbacks must then never block. It holds for all clients of the same transport.
+     */
+    public void completeBundlesInline() {
+        calls.completeBundlesInline();
+    }
+
     private CompletableFuture<byte[]> send(
             long cluster, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
         return share == null

@@ -9,6 +9,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.Burst;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.CallHandler.Responder;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
@@ -138,6 +139,45 @@ class FramedCallsTest {
             assertThat(calls.get(i).get()).as("answer " + i).hasSize(i * (i % 40 == 0 ? 60 : 3));
         }
         assertThat(client.calls.usesFrames(address)).isTrue();
+    }
+
+    @Test
+    void onlyBundlesThatNeverBlockStayOnTheNetworksThreads() throws Exception {
+        CallHandler handler = new CallHandler() {
+            @Override
+            public void handle(long from, int kind, byte[] request, Responder responder) {
+                if (kind == WAIT) {
+                    waiting.add(responder);
+                } else {
+                    responder.answer(bytes(Thread.currentThread().getName()));
+                }
+            }
+
+            @Override
+            public boolean neverBlocks(int kind) {
+                return kind == ECHO;
+            }
+        };
+        GrpcTransport node = GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
+                .callHandler(handler)
+                .build());
+        opened.add(node);
+        String address = node.boundAddress();
+        GrpcClient client = client(address);
+        client.completeBundlesInline();
+        String expected = inBundles ? "coracle-net" : "coracle-call";
+
+        assertThat(call(client, address, ECHO, new byte[0], LONG).get())
+                .asString()
+                .startsWith(expected);
+        assertThat(call(client, address, BLOCK, new byte[0], LONG).get())
+                .asString()
+                .startsWith("coracle-call");
+        BlockingQueue<String> completers = new LinkedBlockingQueue<>();
+        var unused = call(client, address, WAIT, new byte[0], LONG)
+                .thenRun(() -> completers.add(Thread.currentThread().getName()));
+        RecordingInbound.next(waiting).answer(new byte[0]);
+        assertThat(RecordingInbound.next(completers)).startsWith(expected);
     }
 
     @Test

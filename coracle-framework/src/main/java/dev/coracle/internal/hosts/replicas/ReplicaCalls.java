@@ -37,6 +37,11 @@ public final class ReplicaCalls implements CallHandler {
     }
 
     @Override
+    public boolean neverBlocks(int kind) {
+        return CallKind.of(kind).isCommand() || kind == CallKind.QUERY.number();
+    }
+
+    @Override
     public void handle(long from, int kind, byte[] request, Responder responder) {
         CallKind call = CallKind.of(kind);
         if (call.needsSettledReplica() && inTransit.getAsBoolean()) {

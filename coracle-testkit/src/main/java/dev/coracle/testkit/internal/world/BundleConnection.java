@@ -135,7 +135,7 @@ final class BundleConnection implements OutgoingCalls.Link {
         List<CallRequest> received = bundle.bundle();
         BundleReplies answers = new BundleReplies(
                 bundle.number(),
-                received.size(),
+                received,
                 new ProcessTimers(events, port.process()),
                 frame -> replies.send(() -> {
                     calls.receive(frame).run();

@@ -2,6 +2,7 @@ package dev.coracle.transport.grpc.internal.bundles;
 
 import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -17,6 +18,10 @@ public final class BundleReplies {
     static final long HOLD_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
 
     private final long firstNumber;
+
+    /** 0 for a bundle to several groups, whose replies need not come together. */
+    private final long holdNanos;
+
     private final Timers timers;
     private final Consumer<List<CallPart>> sender;
 
@@ -35,13 +40,17 @@ public final class BundleReplies {
 
     /**
      * @param firstNumber the number of the bundle's first request
-     * @param size the number of its requests
      * @param sender sends replies without blocking
      */
-    public BundleReplies(long firstNumber, int size, Timers timers, Consumer<List<CallPart>> sender) {
+    public BundleReplies(long firstNumber, List<CallRequest> requests, Timers timers, Consumer<List<CallPart>> sender) {
         this.firstNumber = firstNumber;
         this.timers = timers;
         this.sender = sender;
+        int size = requests.size();
+        holdNanos = requests.isEmpty()
+                        || requests.get(0).clusterId() == requests.get(size - 1).clusterId()
+                ? HOLD_NANOS
+                : 0;
         expected = new BitSet(size);
         expected.set(0, size);
     }
@@ -96,7 +105,7 @@ public final class BundleReplies {
             if (held.isEmpty()) {
                 return;
             }
-            leftNanos = heldSinceNanos + HOLD_NANOS - timers.nanoTime();
+            leftNanos = heldSinceNanos + holdNanos - timers.nanoTime();
         }
         if (leftNanos > 0 && !timers.isClosing()) {
             timers.schedule(this::sendHeld, leftNanos);

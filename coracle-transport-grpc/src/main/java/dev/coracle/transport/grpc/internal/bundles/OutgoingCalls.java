@@ -176,7 +176,7 @@ public final class OutgoingCalls {
     }
 
     /** Sends a frame on this thread, unless none may leave or another thread is sending. */
-    private void flush() {
+    public void flush() {
         if (maybeClaimSending()) {
             send(false);
         }
@@ -222,7 +222,8 @@ public final class OutgoingCalls {
             isBundle = queue.equals(bundled);
             lastWasBundle = isBundle;
             lastNumber += Bundle.MAX_REQUESTS;
-            frame = new SentCalls(lastNumber, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
+            frame = new SentCalls(
+                    lastNumber, isBundle, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
             // The frame is forgotten already if all its requests have ended meanwhile.
@@ -281,6 +282,24 @@ public final class OutgoingCalls {
 
     // ---- replies
 
+    /** Tells whether all these replies belong to bundles. */
+    public synchronized boolean answersBundles(List<CallPart> replies) {
+        long checked = 0;
+        for (CallPart reply : replies) {
+            long firstNumber = firstNumberOf(reply);
+            SentCalls frame = firstNumber == checked ? null : sent.get(firstNumber);
+            if (frame != null && !frame.isBundle) {
+                return false;
+            }
+            checked = firstNumber;
+        }
+        return true;
+    }
+
+    private static long firstNumberOf(CallPart part) {
+        return part.number() - Math.floorMod(part.number(), Bundle.MAX_REQUESTS);
+    }
+
     /**
      * Takes a frame of replies. Returns the task that completes their futures, which the callers' code may block. Call {@link
      * #resume} after it.
@@ -294,7 +313,7 @@ public final class OutgoingCalls {
             SentCalls frame = null;
             for (int i = 0; i < calls.length; i++) {
                 CallPart reply = replies.get(i);
-                long firstNumber = reply.number() - Math.floorMod(reply.number(), Bundle.MAX_REQUESTS);
+                long firstNumber = firstNumberOf(reply);
                 if (frame == null || frame.firstNumber != firstNumber) {
                     frame = sent.get(firstNumber);
                     answered.add(frame);

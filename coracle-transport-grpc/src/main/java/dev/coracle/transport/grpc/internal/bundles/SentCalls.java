@@ -13,6 +13,7 @@ final class SentCalls {
     /** The number of the first request. The others follow without gaps. */
     final long firstNumber;
 
+    final boolean isBundle;
     final long sentNanos;
 
     /** How many of the requests count in the {@link Window}, which sets this. */
@@ -27,8 +28,9 @@ final class SentCalls {
     private final Consumer<SentCalls> onEnd;
 
     /** @param onEnd runs once, when all requests have ended */
-    SentCalls(long firstNumber, long sentNanos, int capacity, Consumer<SentCalls> onEnd) {
+    SentCalls(long firstNumber, boolean isBundle, long sentNanos, int capacity, Consumer<SentCalls> onEnd) {
         this.firstNumber = firstNumber;
+        this.isBundle = isBundle;
         this.sentNanos = sentNanos;
         this.calls = new Call[capacity];
         this.onEnd = onEnd;

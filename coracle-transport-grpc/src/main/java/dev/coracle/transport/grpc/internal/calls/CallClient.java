@@ -158,6 +158,10 @@ public final class CallClient {
         }
     }
 
+    public void completeBundlesInline() {
+        threads.completesBundlesInline = true;
+    }
+
     /** Whether requests to an address are sent in frames. */
     public boolean usesFrames(String address) {
         OutgoingCallStream stream = streams.get(address);

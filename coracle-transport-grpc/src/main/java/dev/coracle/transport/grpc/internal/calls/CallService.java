@@ -16,6 +16,7 @@ import dev.coracle.transport.grpc.internal.wire.Payload;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the cluster and the caller of a {@link CallRequest}, and passes it to the {@link CallHandler} of its group. */
@@ -32,6 +33,17 @@ public final class CallService implements RequestDispatcher.Handler {
     public void handle(byte[] bytes, Connection connection, RequestDispatcher.Reply reply) throws CodecException {
         CallRequest request = CallRequest.CODEC.decode(bytes);
         handlerFor(request, connection).handle(request.payload().array(), connection, reply);
+    }
+
+    /** See {@link CallHandler#neverBlocks}. */
+    boolean neverBlocks(List<CallRequest> requests) {
+        for (CallRequest request : requests) {
+            LocalGroup group = groups.ofCluster(request.clusterId());
+            if (group == null || !group.callHandler.neverBlocks(request.kind())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Checks a request. The result handles its payload, and those of others of the same kind between the same parties. */

@@ -1,7 +1,6 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.bundles.BundleReplies;
 import dev.coracle.transport.grpc.internal.bundles.Timers;
@@ -17,6 +16,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -93,9 +93,12 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
             } else if (parts.size() == 1 && parts.get(0).isBundle()) {
                 long firstNumber = parts.get(0).number();
                 List<CallRequest> bundle = parts.get(0).bundle();
-                dispatch(bundle.size(), () -> dispatchBundle(firstNumber, bundle));
+                dispatch(
+                        service.neverBlocks(bundle) ? null : threads.handlers,
+                        bundle.size(),
+                        () -> dispatchBundle(firstNumber, bundle));
             } else {
-                dispatch(parts.size(), () -> dispatchParts(parts));
+                dispatch(threads.handlers, parts.size(), () -> dispatchParts(parts));
             }
         } catch (CodecException e) {
             call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
@@ -112,13 +115,17 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         call.request(1);
     }
 
-    private void dispatch(int requests, Runnable handleAll) {
+    private void dispatch(@Nullable Executor pool, int requests, Runnable handleAll) {
         pending.addAndGet(requests);
-        threads.handlers.execute(() -> Burst.run(requests, () -> {
-            handleAll.run();
-            paused.set(true);
-            requestNextFrame();
-        }));
+        threads.handle(
+                pool,
+                requests,
+                () -> {
+                    handleAll.run();
+                    paused.set(true);
+                    requestNextFrame();
+                },
+                () -> {});
     }
 
     private void dispatchParts(List<CallPart> requests) {
@@ -134,8 +141,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     private void dispatchBundle(long firstNumber, List<CallRequest> requests) {
         Connection connection = AcceptedConnection.describe(call.getAttributes());
         AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
-        BundleReplies bundle =
-                new BundleReplies(firstNumber, requests.size(), timers, parts -> replies.send(parts, true));
+        BundleReplies bundle = new BundleReplies(firstNumber, requests, timers, parts -> replies.send(parts, true));
         CallRequest checked = null;
         RequestDispatcher.Handler handler = service;
         long number = firstNumber;

@@ -1,7 +1,6 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
@@ -190,11 +189,12 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
             advanceTo(State.OPEN);
             return;
         }
-        Runnable completions = calls.receive(replies);
-        threads.replies.execute(() -> {
-            Burst.run(replies.size(), completions);
-            calls.resume();
-        });
+        boolean inline = threads.completesBundlesInline && calls.answersBundles(replies);
+        threads.handle(
+                inline ? null : threads.replies,
+                replies.size(),
+                calls.receive(replies),
+                inline ? calls::flush : calls::resume);
     }
 
     @Override

@@ -1,10 +1,12 @@
 package dev.coracle.transport.grpc.internal.support;
 
+import dev.coracle.node.transport.Burst;
 import dev.coracle.node.transport.DaemonThreads;
 import dev.coracle.node.transport.Waiting;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -31,6 +33,9 @@ public final class NetworkThreads {
 
     /** Sends frames and fails calls, including timeouts. Never runs a handler, a caller's codec or a DNS look-up. */
     public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
+
+    /** Whether the replies to bundles are delivered on the event loops. */
+    public volatile boolean completesBundlesInline;
 
     private final List<ThreadPoolExecutor> pools;
 
@@ -100,6 +105,28 @@ public final class NetworkThreads {
     /** Why no more calls may be made, or null. */
     public @Nullable IllegalStateException linkageFailure() {
         return linkageFailure;
+    }
+
+    /**
+     * Handles the items of one frame, which share their flushes. Called on an event loop.
+     *
+     * @param pool null for work that never blocks, which is done at once
+     */
+    public void handle(@Nullable Executor pool, int items, Runnable work, Runnable afterwards) {
+        if (pool != null) {
+            pool.execute(() -> {
+                Burst.run(items, work);
+                afterwards.run();
+            });
+            return;
+        }
+        try {
+            Burst.runUnwatched(Math.max(2, items), work);
+            afterwards.run();
+        } catch (Error e) {
+            errorListener.accept(e);
+            throw e;
+        }
     }
 
     /** Schedules a task that fails a call. It runs at the deadline, or earlier in {@link #close}. */

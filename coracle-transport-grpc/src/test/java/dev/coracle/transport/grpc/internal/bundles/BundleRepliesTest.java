@@ -2,9 +2,13 @@ package dev.coracle.transport.grpc.internal.bundles;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.node.transport.Burst;
+import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.Status;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -17,7 +21,7 @@ class BundleRepliesTest {
 
     private final BundleReplies bundle = new BundleReplies(
             10,
-            3,
+            toGroups(1, 1, 1),
             timers,
             parts -> frames.add(parts.stream()
                     .map(part -> part.code() == CallPart.WAITING ? -part.number() : part.number())
@@ -69,5 +73,22 @@ class BundleRepliesTest {
     void repliesThatFillAFrameLeaveAtOnce() {
         answer(10, CallPart.FRAME_BYTES);
         assertThat(frames).containsExactly(List.of(10L));
+    }
+
+    private static List<CallRequest> toGroups(long... clusters) {
+        return Arrays.stream(clusters)
+                .mapToObj(cluster -> new CallRequest(cluster, 0, 5, Bytes.EMPTY, ""))
+                .toList();
+    }
+
+    @Test
+    void repliesOfSeveralGroupsWaitOnlyForTheEndOfTheirBurst() {
+        List<Integer> sizes = new ArrayList<>();
+        var mixed = new BundleReplies(10, toGroups(1, 2, 3), timers, parts -> sizes.add(parts.size()));
+        Burst.runUnwatched(2, () -> {
+            mixed.add(CallPart.waiting(10));
+            mixed.add(CallPart.waiting(12));
+        });
+        assertThat(sizes).containsExactly(2);
     }
 }
