@@ -3,7 +3,7 @@ package dev.coracle.race.groups;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.Proposer;
-import dev.coracle.StateMachine;
+import dev.coracle.QueryableStateMachine;
 import dev.coracle.benchmarks.Counter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state machine of {@code race groups}. It counts commands, and an empty command blocks it. */
 @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
-final class BlockingCounter implements StateMachine<byte[], @Nullable Void> {
+final class BlockingCounter implements QueryableStateMachine<byte[], @Nullable Void> {
     static final GroupType<byte[], @Nullable Void, BlockingCounter> TYPE =
             GroupType.of("counter", name -> new BlockingCounter(), Codec.bytes(), Codec.nothing());
 
@@ -47,6 +47,11 @@ final class BlockingCounter implements StateMachine<byte[], @Nullable Void> {
             }
         }
         return counter.apply(command);
+    }
+
+    @Override
+    public @Nullable Void query(byte[] query) {
+        return null;
     }
 
     @Override

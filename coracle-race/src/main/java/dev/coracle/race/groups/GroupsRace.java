@@ -220,7 +220,7 @@ final class GroupsRace {
         return client.shards(BlockingCounter.SHARDS, BlockingCounter.TYPE).all();
     }
 
-    private static Sample requireNoFailure(Sample sample) throws TrialException {
+    static Sample requireNoFailure(Sample sample) throws TrialException {
         if (sample.failed() > 0) {
             throw new TrialException(sample.failed() + " commands failed");
         }

@@ -29,7 +29,8 @@ public final class GroupsRaceCommand implements Callable<Integer> {
         SIZE,
         BLOCKED,
         GROW,
-        CREATE
+        CREATE,
+        SERVICE
     }
 
     @Spec
@@ -37,7 +38,8 @@ public final class GroupsRaceCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "PART",
-            description = "rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
+            description = "service: a few requests in flight, through any host, in a new and in a warm process."
+                    + " rate: of 30 and of 100 groups. single: one hosted group beside a single Raft. size: what a"
                     + " host of 256 groups needs, and how long its failover and its start take. blocked: the latency"
                     + " of the other groups while eight state machines block. grow: from three hosts to six, with three replicas of each group."
                     + " create: creating and deleting groups. Default: all.")
@@ -62,6 +64,7 @@ public final class GroupsRaceCommand implements Callable<Integer> {
             GroupsRace race = new GroupsRace(trials, options.warmUp(), options.turn(), options.turns());
             for (Part part : parts) {
                 MarkdownTable table = switch (part) {
+                    case SERVICE -> new ServiceRace(trials, options.warmUp(), options.turn(), options.turns()).run();
                     case RATE -> race.rate();
                     case SINGLE -> race.single();
                     case SIZE -> race.size();

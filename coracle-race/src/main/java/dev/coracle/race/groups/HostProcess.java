@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.coracle.GroupStatus;
 import dev.coracle.Member;
 import dev.coracle.Proposer;
+import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
@@ -23,7 +24,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
 /** A process of {@code race groups}: one host or all three. Like a {@link Trial}, it answers each order with a line. */
@@ -34,6 +37,10 @@ final class HostProcess implements StorageObserver {
         AWAIT_LEADERS,
         /** Sends commands to the leaders, with so many in flight for so many milliseconds. Gives a {@link Sample}. */
         PROPOSE,
+        /** The same through any host, to as many of the groups as the third number says. */
+        PROPOSE_ANYWHERE,
+        /** The same with queries. */
+        QUERY_ANYWHERE,
         /** Gives the number of syncs so far, of all hosts in the process. */
         SYNCS,
         /** Gives the sum of the groups' terms, which every election raises. */
@@ -117,6 +124,8 @@ final class HostProcess implements StorageObserver {
             case AWAIT_LEADERS -> awaitLeaders(Long.parseLong(order[1])).size();
             case PROPOSE ->
                 propose(Integer.parseInt(order[1]), Long.parseLong(order[2])).toLine();
+            case PROPOSE_ANYWHERE -> callAnywhere(order, RaftClient::propose);
+            case QUERY_ANYWHERE -> callAnywhere(order, RaftClient::query);
             case SYNCS -> syncs.sum();
             case TERMS -> groups().stream().mapToLong(GroupStatus::term).sum();
             case THREADS -> ManagementFactory.getThreadMXBean().getThreadCount();
@@ -151,5 +160,20 @@ final class HostProcess implements StorageObserver {
         return leaders.size() == 1
                 ? meter.measure(Load.inFlight(inFlight), millis)
                 : meter.measureIndependent(inFlight, millis);
+    }
+
+    private String callAnywhere(String[] order, BiFunction<RaftClient<byte[], ?>, byte[], CompletableFuture<?>> call)
+            throws InterruptedException {
+        List<RaftClient<byte[], ?>> clients = new ArrayList<>();
+        for (RaftHost host : hosts) {
+            clients.addAll(host.shards(BlockingCounter.SHARDS, BlockingCounter.TYPE)
+                    .all()
+                    .subList(0, Integer.parseInt(order[3])));
+        }
+        byte[] request = new byte[BlockingCounter.COMMAND_BYTES];
+        return new Meter(
+                        () -> call.apply(clients.get(ThreadLocalRandom.current().nextInt(clients.size())), request))
+                .measureIndependent(Integer.parseInt(order[1]), Long.parseLong(order[2]))
+                .toLine();
     }
 }

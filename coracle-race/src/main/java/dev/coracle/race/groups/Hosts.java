@@ -78,6 +78,12 @@ final class Hosts implements AutoCloseable {
                 ask(processes.get(0), HostProcess.Verb.PROPOSE + " " + inFlight + " " + time.toMillis(), time));
     }
 
+    /** Like {@link #propose}, but through any host, and to only some of the groups. */
+    Sample callAnywhere(HostProcess.Verb verb, int inFlight, int groups, Duration time)
+            throws InterruptedException, TrialException {
+        return Sample.parse(ask(processes.get(0), verb + " " + inFlight + " " + time.toMillis() + " " + groups, time));
+    }
+
     /** The greatest of the processes' answers. */
     long most(HostProcess.Verb figure) throws InterruptedException, TrialException {
         return askAll(figure).getMax();
