@@ -16,6 +16,7 @@ import dev.coracle.node.internal.snapshot.SnapshotWriter;
 import dev.coracle.node.internal.storage.EntryReader;
 import dev.coracle.node.internal.storage.StorageWriter;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -28,6 +29,7 @@ public final class HostAgents {
     private final Rounds loops;
     private final SharedWrites writes;
     private final SnapshotPermits permits = new SnapshotPermits();
+    private BooleanSupplier isOverloaded;
 
     /**
      * Creates the agents. The caller runs them, and the log's housekeeping.
@@ -40,6 +42,12 @@ public final class HostAgents {
         this.clock = clock;
         loops = new Rounds("loop", clock, true, () -> endRound(flush), onError);
         writes = new SharedWrites(log, loops, clock, onError);
+        isOverloaded = loops::isOverloaded;
+    }
+
+    /** Says when the nodes that are added later count as overloaded. For a simulation, whose rounds take no time. */
+    public void simulateOverload(BooleanSupplier condition) {
+        isOverloaded = condition;
     }
 
     private void endRound(Runnable flush) {
@@ -88,7 +96,7 @@ public final class HostAgents {
             snapshotWriter = find(SnapshotWriter.class);
             limitedSnapshotWriter = permits.limit(snapshotWriter);
             loop = find(Loop.class);
-            loop.shareThread(loops::isOverloaded);
+            loop.shareThread(isOverloaded);
             long maxSleepNanos = loop.restsUntilTick() ? AgentPool.FOREVER_NANOS : Math.max(1, config.tickNanos() / 2);
             loopHandle = loops.addWithHelp(loop, maxSleepNanos, onError);
             writerHandle = writes.add(find(StorageWriter.class), loopHandle, onError);

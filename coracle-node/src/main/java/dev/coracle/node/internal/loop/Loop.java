@@ -346,8 +346,10 @@ public final class Loop extends NodeAgent {
         int work = takeWritten(nowNanos) + takeApplied(nowNanos);
         int rareWork = snapshots.takeResult();
         if (room) {
-            rareWork += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos);
-            work += messageIntake.take(nowNanos);
+            work += tick(nowNanos, overloaded)
+                    + takeFetched()
+                    + transportEvents.take(nowNanos)
+                    + messageIntake.take(nowNanos);
         }
         // Fast failover starts an early election after a leader's crash. It runs even if the queue of disk writes is
         // full, since its expired timer would otherwise keep this thread spinning. A full queue does no harm here: fast
@@ -515,7 +517,7 @@ public final class Loop extends NodeAgent {
 
     // ---- ticks
 
-    private int tick(long nowNanos) {
+    private int tick(long nowNanos, boolean overloaded) {
         int due = ticks.takeDue(nowNanos);
         if (due == 0) {
             return 0;
@@ -537,7 +539,7 @@ public final class Loop extends NodeAgent {
         }
         allowance.tick();
         snapshots.replaceIfStoreNeedsRoom();
-        writes.addPostponed();
+        writes.addPostponed(overloaded);
         handover.answerFinishedRequests();
         handover.leaveIfDiskHangs();
 

@@ -26,6 +26,8 @@ public final class OutstandingWrites {
     /** A write that waits for the log's background work may take this many times as long before the disk counts as hung. */
     private static final int ROOM_PATIENCE = 5;
 
+    private static final int QUIET_TICKS = 3;
+
     private final Queue<WriteWork> writes;
     private final Queue<WriteWork> written;
     private final Runnable wakeStorage;
@@ -162,10 +164,14 @@ public final class OutstandingWrites {
         return true;
     }
 
-    /** Submits the postponed commit index to the storage writer, if there is one and there is room. */
-    public void addPostponed() {
+    /**
+     * Submits the postponed commit index to the storage writer, if there is one and there is room.
+     *
+     * @param onlyIfQuiet whether to leave it to the next append while those come often
+     */
+    public void addPostponed(boolean onlyIfQuiet) {
         HardState next = postponed;
-        if (next != null && hasRoom()) {
+        if (next != null && hasRoom() && (!onlyIfQuiet || ticks.now() - lastProgressTick > QUIET_TICKS)) {
             add(new Message.StorageAppend(RawNode.NONE, next, List.of(), Snapshot.EMPTY, List.of()));
         }
     }

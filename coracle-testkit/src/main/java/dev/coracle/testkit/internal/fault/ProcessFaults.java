@@ -48,6 +48,8 @@ public final class ProcessFaults {
             }
             case SLOW_MACHINE -> {
                 machine.setSlowMachine(random.nextLong(3 * Timing.ELECTION_NANOS));
+                // It stays so, since an overloaded host must keep every promise.
+                machine.setOverloaded(true);
                 timer.repairLater(random, () -> machine.setSlowMachine(0));
                 yield true;
             }

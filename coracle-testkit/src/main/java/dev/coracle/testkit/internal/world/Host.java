@@ -52,6 +52,9 @@ public final class Host {
      */
     private long slowMachineNanos;
 
+    /** Whether the groups of a host on this machine follow the rules for a busy processor. */
+    private boolean overloaded;
+
     /** The one hosted group whose state machine is slow or hangs while such a fault lasts; null if all do. */
     private @Nullable String faultyGroup;
 
@@ -417,5 +420,13 @@ public final class Host {
             baseNanos = nanoTime() + nanos;
             sinceNanos = events.nowNanos();
         }
+    }
+
+    public void setOverloaded(boolean value) {
+        overloaded = value;
+    }
+
+    boolean isOverloaded() {
+        return overloaded;
     }
 }

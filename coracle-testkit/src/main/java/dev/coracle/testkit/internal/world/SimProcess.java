@@ -485,7 +485,7 @@ public final class SimProcess {
         @Override
         public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
 
-            return new SimulatedPools(SimProcess.this, clock, onError, hostObserver);
+            return new SimulatedPools(SimProcess.this, clock, onError, hostObserver, host::isOverloaded);
         }
 
         @Override

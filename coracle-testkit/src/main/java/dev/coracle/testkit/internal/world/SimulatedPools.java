@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,10 +31,17 @@ final class SimulatedPools implements World.Pools {
     private final Clock clock;
     private final Consumer<Throwable> onError;
     private final HostObserver observer;
+    private final BooleanSupplier isOverloaded;
     private @Nullable HostAgents shared;
     private List<Runnable> threads = List.of();
 
-    SimulatedPools(SimProcess process, Clock clock, Consumer<Throwable> onError, HostObserver observer) {
+    SimulatedPools(
+            SimProcess process,
+            Clock clock,
+            Consumer<Throwable> onError,
+            HostObserver observer,
+            BooleanSupplier isOverloaded) {
+        this.isOverloaded = isOverloaded;
         this.process = process;
         this.clock = clock;
         this.onError = onError;
@@ -43,6 +51,7 @@ final class SimulatedPools implements World.Pools {
     @Override
     public void start(LogStore log, Runnable flush) {
         HostAgents agents = new HostAgents(log, flush, clock, onError);
+        agents.simulateOverload(isOverloaded);
         shared = agents;
         threads = List.of(
                 process.startAgent(agents.loops(), "", clock, NO_IDLE_TURNS, onError),
