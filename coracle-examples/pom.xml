@@ -15,6 +15,7 @@
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-metrics</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId></dependency>

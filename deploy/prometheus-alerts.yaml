@@ -152,6 +152,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Events, messages or timers of {{ $labels.job }} have waited for over a minute. Run `coracle cluster effects`."
+      - alert: CoracleWorkParked
+        expr: max by (job, type) (coracle_effects_parked) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Timers or messages of entities in {{ $labels.job }} keep failing. Run `coracle entities parked {{ $labels.type }}`."
       - alert: CoracleEffectsNearlyFull
         expr: max by (job) (coracle_effects_fill_ratio) > 0.8
         for: 1m

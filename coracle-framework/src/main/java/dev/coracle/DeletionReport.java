@@ -50,6 +50,9 @@ public final class DeletionReport {
                         + ": " + backlog.count() + ", from " + backlog.oldest() + " to " + backlog.newest()
                         + (backlog.problem().isEmpty() ? "" : "; " + backlog.problem()));
             }
+            if (status.waitingMessages() > 0) {
+                lines.add(group + ": dropped received messages that had not run: " + status.waitingMessages());
+            }
             if (status.parked() > 0) {
                 lines.add(group + ": dropped parked timers and messages: " + status.parked());
             }

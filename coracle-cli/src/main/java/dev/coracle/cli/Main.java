@@ -9,6 +9,7 @@ import dev.coracle.commands.OptionsFromEnvironment;
 import dev.coracle.commands.WalCommand;
 import dev.coracle.examples.demo.Demo;
 import dev.coracle.examples.raftexample.Raftexample;
+import dev.coracle.server.EntitiesCommand;
 import dev.coracle.server.LocksCommand;
 import dev.coracle.server.MemstoreCommand;
 import dev.coracle.server.StoreCommand;
@@ -33,6 +34,7 @@ public final class Main {
         COMMANDS.put("demo", () -> new Demo(Main.class.getName()));
         COMMANDS.put("store", () -> new StoreCommand(Logging::setLevels));
         COMMANDS.put("locks", LocksCommand::new);
+        COMMANDS.put("entities", EntitiesCommand::new);
         COMMANDS.put("cluster", ClusterCommand::new);
         COMMANDS.put(
                 "describe",

@@ -168,7 +168,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         return new PackageOrder(
                 root + ".server",
                 List.of("StoreCommand", "MemstoreCommand"),
-                List.of("base", "settings", "web", "member", "store", "memstore"));
+                List.of("base", "settings", "web", "member", "store", "memstore", "entities"));
     }
 
     ArchRule rule() {

@@ -278,6 +278,7 @@ record Rules(String root) {
                     "etcd",
                     "metrics",
                     "rocksdb",
+                    "entities",
                     "commands"),
             new Module(
                     "examples",
@@ -289,6 +290,7 @@ record Rules(String root) {
                     "transport-http",
                     "framework",
                     "metrics",
+                    "entities",
                     "commands",
                     "server"),
             new Module(

@@ -6,8 +6,10 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.GapReport;
+import dev.coracle.effects.PendingTimer;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -21,7 +23,7 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
             "0:it is done",
-            "1:a group does not answer, or refuses; or, if nothing is to be changed, a publisher or a recipient fails",
+            "1:a group does not answer, or refuses; or, if nothing is to be changed, a publisher or a recipient fails, or work is parked",
             "2:wrong arguments"
         })
 final class EffectsCommand extends ClusterOperations.Operation {
@@ -188,14 +190,24 @@ final class EffectsCommand extends ClusterOperations.Operation {
                     + " for " + backlog.age().toSeconds() + " s, from " + backlog.oldest() + " to " + backlog.newest()
                     + (backlog.problem().isEmpty() ? "" : "; " + backlog.problem()));
         }
+        if (status.waitingMessages() > 0) {
+            lines.accept("received messages that wait: " + status.waitingMessages());
+        }
+        if (status.parked() > 0) {
+            lines.accept("parked timers and messages: " + status.parked() + "; `coracle entities parked` lists them");
+        }
         status.gaps().forEach(gap -> lines.accept("gap to " + gap.recipient() + ": " + gap.text()));
         if (timers != null) {
-            RunningCluster.await(effects.timers(timers)).forEach(timer -> lines.accept("timer " + timer));
+            List<PendingTimer> next = RunningCluster.await(effects.timers(timers));
+            next.forEach(timer -> lines.accept("timer " + timer));
+            if (next.isEmpty() && status.timers() > 0) {
+                lines.accept("timers of entities are not listed here; `coracle entities show` lists those of one");
+            }
         }
         return topic != null
                 || recipient != null
                 || release
-                || status.backlogs().stream().noneMatch(backlog -> fails(backlog, status));
+                || (status.parked() == 0 && status.backlogs().stream().noneMatch(backlog -> fails(backlog, status)));
     }
 
     /** The wait for a release is no failure, and messages wait briefly during each election. */

@@ -1,5 +1,6 @@
 package dev.coracle.commands;
 
+import dev.coracle.HostClient;
 import dev.coracle.RaftClient;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
@@ -45,5 +46,11 @@ public final class RaftClientOptions {
                 client.clusterName(clusterName);
             }
         };
+    }
+
+    /** The same for a client of hosts. */
+    public HostClient.Builder hosts() throws IOException {
+        HostClient.Builder client = HostClient.builder().addresses(addresses).tls(tls.credentials());
+        return clusterName == null ? client : client.clusterName(clusterName);
     }
 }

@@ -82,7 +82,23 @@ class ShardTest {
         for (Batch batch = decide(); batch != null; batch = decide()) {
             batches.add(batch);
             shard.apply(batch, log);
+            checkCounts();
         }
+    }
+
+    private void checkCounts() {
+        var rows = shard.rows().stream().map(Batch.Write::key).toList();
+        var work = shard.storedWork();
+        assertThat(work.timers())
+                .isEqualTo(rows.stream()
+                        .filter(row -> row[0] == RowKeys.OWNED && RowKeys.isTimer(row))
+                        .count());
+        assertThat(work.keys())
+                .isEqualTo(rows.stream().filter(row -> row[0] == RowKeys.KEPT).count());
+        assertThat(work.waitingMessages())
+                .isEqualTo(rows.stream()
+                        .filter(row -> row[0] == RowKeys.INBOX || row[0] == RowKeys.WAITING)
+                        .count());
     }
 
     @Test
@@ -140,7 +156,7 @@ class ShardTest {
             }
         }));
         settle();
-        assertThat(shard.parked()).isOne();
+        assertThat(shard.storedWork().parked()).isOne();
         var again = call(rule(account -> {
             account.delete();
             account.create(new Account(0));
@@ -151,7 +167,7 @@ class ShardTest {
         settle();
         assertThat(again.outcome().orElseThrow().problem()).isNull();
         assertThat(shard.rows()).extracting(row -> (char) row.key()[0]).containsExactly('H', 's');
-        assertThat(shard.parked()).isZero();
+        assertThat(shard.storedWork()).isEqualTo(DecidingStateMachine.StoredWork.NONE);
         assertThat(log.events(BOOKED)).isEmpty();
     }
 

@@ -207,6 +207,10 @@ class SimulatedEntitiesTest {
         hosts.run(Duration.ofSeconds(8));
         int last = hosts.leader(SHARD);
         assertThat(hung).hasSize(2).doesNotContain(last);
+        for (int host : hung) {
+            assertThat(hosts.host(host).status(SHARD).orElseThrow().warnings())
+                    .anyMatch(text -> text.contains("running a command that is not in the log"));
+        }
         assertThat(on(last).of("ann").query(new Bookings()).join()).containsExactly(1L, 2L);
         assertThat(hosts.host(last).status(SHARD).orElseThrow().warnings())
                 .anyMatch(text -> text.contains("are parked: 1"));
@@ -242,6 +246,24 @@ class SimulatedEntitiesTest {
                         .setCalendar(Duration.ofDays(9).toMillis()));
         hosts.run(Duration.ofSeconds(2));
         assertThat(total()).isEqualTo(101);
+    }
+
+    @Test
+    void aRequestForTheStatusRunsTheTimersOfAClockThatWasSetForward() {
+        start(9, 1);
+        on(0).of("ann")
+                .call(rule(account -> account.schedule("t", account.now().plusSeconds(3600), new Book(1))))
+                .join();
+        hosts.run(Duration.ofSeconds(1));
+        IntStream.range(0, 3)
+                .forEach(host -> HostFaults.of(hosts)
+                        .host(host)
+                        .setCalendar(Duration.ofHours(2).toMillis()));
+        var effects = hosts.host(0).replica(SHARD).orElseThrow().effects();
+        assertThat(effects.status().join().overdue()).isPositive();
+        hosts.run(Duration.ofMillis(300));
+        assertThat(total()).isOne();
+        assertThat(effects.status().join().overdue()).isZero();
     }
 
     @Test

@@ -86,6 +86,20 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     }
 
     /**
+     * The work that the machine keeps in its own state.
+     *
+     * @param timers the number of pending timers
+     * @param firstTimerMillis since the epoch; no timer is due before, except parked ones. A turn after that time moves it on
+     * @param keys the number of request keys
+     * @param parked as {@link EffectsStatus#parked}
+     * @param waitingMessages as {@link EffectsStatus#waitingMessages}
+     */
+    record StoredWork(long timers, long firstTimerMillis, long keys, long parked, long waitingMessages) {
+        /** Nothing is stored. */
+        public static final StoredWork NONE = new StoredWork(0, Long.MAX_VALUE, 0, 0, 0);
+    }
+
+    /**
      * Chooses the next command, without changing the state. There must be one if a call was answered. Runs on the leader's applier, when no
      * earlier command is in flight: after an election, a command, a call or a message, and from time to time while the group is full or held.
      * What it throws stops the replica.
@@ -95,6 +109,6 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     /** The size of the stored messages that wait for a turn. It counts in how full the group is for its senders. Any thread may call. */
     long receivedBytes();
 
-    /** The value of {@link EffectsStatus#parked}. Any thread may call. */
-    long parked();
+    /** What the group's {@link EffectsStatus} must count too. Any thread may call. */
+    StoredWork storedWork();
 }

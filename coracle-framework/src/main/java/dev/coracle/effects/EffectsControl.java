@@ -13,7 +13,7 @@ public interface EffectsControl {
     /** Asks what is pending, and why. */
     CompletableFuture<EffectsStatus> status();
 
-    /** Lists the timers that are due next, in their order: up to {@code limit}, which must be from 1 to 1,000. */
+    /** Lists the timers that are due next, in their order: up to {@code limit}, which must be from 1 to 1,000. Those of entities are left out. */
     default CompletableFuture<List<PendingTimer>> timers(int limit) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("timers"));
     }

@@ -20,6 +20,7 @@ import java.util.List;
  * @param refusedTimers how many commands of timers the member has refused since its start
  * @param gaps the gaps that the leader has found in this group's messages; empty on followers
  * @param parked how many timers and messages of entities have failed, and wait to be repeated
+ * @param waitingMessages how many received messages of entities wait for their turn, or behind a parked one
  */
 public record EffectsStatus(
         boolean active,
@@ -34,7 +35,8 @@ public record EffectsStatus(
         boolean recorded,
         long refusedTimers,
         List<Gap> gaps,
-        long parked) {
+        long parked,
+        long waitingMessages) {
     /** What a backlog consists of. */
     public enum Kind {
         /** The events of a topic. */
@@ -74,6 +76,20 @@ public record EffectsStatus(
             long keys,
             long returned,
             List<Usage> usage) {
-        this(active, publishersHeld, backlogs, timers, overdue, keys, returned, usage, false, false, 0, List.of(), 0);
+        this(
+                active,
+                publishersHeld,
+                backlogs,
+                timers,
+                overdue,
+                keys,
+                returned,
+                usage,
+                false,
+                false,
+                0,
+                List.of(),
+                0,
+                0);
     }
 }

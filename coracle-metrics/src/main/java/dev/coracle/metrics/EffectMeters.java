@@ -80,6 +80,16 @@ final class EffectMeters {
                 "Messages that recipients have ever refused.",
                 tags,
                 () -> sum(EffectsStatus::returned));
+        gauge(
+                "coracle.effects.messages.waiting",
+                "Messages that entities have received and not run yet.",
+                tags,
+                () -> sum(EffectsStatus::waitingMessages));
+        gauge(
+                "coracle.effects.parked",
+                "Timers and messages of entities that have failed, and wait to be repeated.",
+                tags,
+                () -> sum(EffectsStatus::parked));
         gauge("coracle.effects.timers", "Pending timers.", tags, () -> sum(EffectsStatus::timers));
         gauge(
                 "coracle.effects.timers.overdue.seconds",

@@ -126,6 +126,7 @@ class PlacedHostsTest {
         StoreFull | coracle_store_growth_refused | 1+0x30
         HoldsLost | coracle_store_lost_holds_total | 0+1x30
         ReplicasBehind | coracle_groups_behind | 1+0x30
+        WorkParked | coracle_effects_parked | 1+0x30
         EffectsNearlyFull | coracle_effects_fill_ratio | 0.9+0x30
         MovesStalled | coracle_placement_stalled | 1+0x20 0 0 0 1 0 0 0 1 0 0
         """.lines()

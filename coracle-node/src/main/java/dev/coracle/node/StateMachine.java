@@ -115,6 +115,15 @@ public interface StateMachine {
     }
 
     /**
+     * Describes work that a reply is doing on the applying thread, such as "running a command", or returns null if there is
+     * none. The warning about a hang then names that work instead of an entry or a query. The event loop's thread calls this,
+     * so it must be thread-safe and must not block.
+     */
+    default @Nullable String unloggedWork() {
+        return null;
+    }
+
+    /**
      * Replaces the state with that of a snapshot. If this throws an exception whose cause is a
      * {@link StorageException}, the node reports that cause.
      */

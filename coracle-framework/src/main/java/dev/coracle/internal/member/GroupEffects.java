@@ -115,7 +115,7 @@ public final class GroupEffects implements AutoCloseable {
                 dispatcher,
                 proposals,
                 gaps,
-                deciding == null ? () -> 0 : deciding::parked,
+                deciding == null ? () -> DecidingStateMachine.StoredWork.NONE : deciding::storedWork,
                 settings.group,
                 identity.clusterId());
         decisions = deciding == null
@@ -142,7 +142,7 @@ public final class GroupEffects implements AutoCloseable {
                         context.hostContext().map(hosts -> new ClockPeers.Hosts(hosts.contacts(), hosts.caller()))),
                 resources.timer,
                 new ClockHandover(tasks, resources.log),
-                this::onClockChecked);
+                this::wake);
         clock.checkBy(clocks::begin);
         admission = new Admission(
                 state,
@@ -156,7 +156,7 @@ public final class GroupEffects implements AutoCloseable {
                 proposals);
         intake =
                 new MessageIntake<>(settings, state, beginPolicy, addresses, closure, limits, pacer, report, proposals);
-        control = new Control(state, report, beginPolicy, gaps, closure, proposals, work, identity.clusterId());
+        control = new Control(state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
         KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
         state.onUnrecorded(work::wake);
         state.onChange(growthBytes -> {
@@ -175,7 +175,7 @@ public final class GroupEffects implements AutoCloseable {
         });
     }
 
-    private void onClockChecked() {
+    private void wake() {
         work.wake();
         if (decisions != null) {
             decisions.wake();

@@ -238,9 +238,10 @@ final class Try extends PendingCalls.Call {
         } else if (request == Request.SLOW_QUERY && attempt.task().isReadOnly()) {
             attempt.giveUp(QueryTask.notRepeated("was keeping " + where() + " busy when that member failed"));
         } else if (request == Request.QUERY) {
+            String what = attempt.task().isReadOnly() ? "query" : "call";
             String reason = route.sender.repeatsLostQueries()
-                    ? "two leaders have failed while they had the query, which may be the cause"
-                    : "the leader has failed while it had the query, and repeatLostQueries is off";
+                    ? "two leaders have failed while they had the " + what + ", which may be the cause"
+                    : "the leader has failed while it had the " + what + ", and repeatLostQueries is off";
             attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
         } else {
             attempt.giveUp(failure);

@@ -19,6 +19,7 @@ public final class CommandTracker {
 
     private final AtomicLong lastIndex = new AtomicLong();
     private volatile @Nullable Failed failed;
+    private volatile boolean deciding;
 
     /** Holds the tracker that each thread has used last; null unless several groups share their threads. */
     private @Nullable ThreadLocal<CommandTracker> lastUsed;
@@ -31,11 +32,18 @@ public final class CommandTracker {
     /** Runs code that occupies the applier as a command does, and so must not wait for requests either. */
     public <T> T asApply(Supplier<T> code) {
         begin(lastIndex());
+        deciding = true;
         try {
             return code.get();
         } finally {
+            deciding = false;
             end();
         }
+    }
+
+    /** Whether the applier is inside {@link #asApply}. */
+    boolean isDeciding() {
+        return deciding;
     }
 
     void begin(long index) {

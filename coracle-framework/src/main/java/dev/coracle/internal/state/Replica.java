@@ -163,6 +163,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         return tracker;
     }
 
+    @Override
+    public @Nullable String unloggedWork() {
+        return tracker.isDeciding() ? "running a command that is not in the log" : null;
+    }
+
     public ReplayedKind replayedKind() {
         return replayedKind;
     }

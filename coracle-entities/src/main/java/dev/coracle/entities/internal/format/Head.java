@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine.StoredWork;
 
 /**
  * The row that each entry writes.
@@ -8,12 +9,25 @@ import dev.coracle.Codec;
  * @param basis the index of the last accepted batch
  * @param receivedIndex the index of the last message
  * @param receivedBytes the size of all messages that have ever arrived
+ * @param received their number
  */
-public record Head(long basis, long receivedIndex, long receivedBytes, Progress progress) {
+public record Head(long basis, long receivedIndex, long receivedBytes, Progress progress, long received) {
     public static final Codec<Head> CODEC = Codec.records(Head.class);
-    public static final Head NONE = new Head(0, 0, 0, Progress.NONE);
+    public static final Head NONE = new Head(0, 0, 0, Progress.NONE, 0);
 
     public long inboxBytes() {
         return receivedBytes - progress.takenBytes();
+    }
+
+    public StoredWork storedWork() {
+        Progress.Counts counts = progress.counts();
+        return new StoredWork(
+                counts.timers(),
+                counts.timers() == 0
+                        ? Long.MAX_VALUE
+                        : Math.max(0, progress.timers().timeMillis()),
+                counts.keys(),
+                progress.parked(),
+                received - counts.taken() + counts.inLines());
     }
 }

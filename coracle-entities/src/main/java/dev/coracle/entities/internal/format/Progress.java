@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param takenIndex the log index of the last message that has left the inbox
  * @param takenBytes the size of all messages that have ever left it
  * @param parked the number of parked rows
+ * @param counts the numbers of other rows
  */
 public record Progress(
         long lastId,
@@ -19,8 +20,19 @@ public record Progress(
         Cursor retries,
         Cursor lines,
         Cursor chores,
-        @Nullable Mark mark) {
-    public static final Progress NONE = new Progress(0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null);
+        @Nullable Mark mark,
+        Counts counts) {
+    public static final Progress NONE =
+            new Progress(0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0));
+
+    /**
+     * For the status. Invariant: each agrees with the rows.
+     *
+     * @param timers includes parked ones, and those of deleted entities until they are swept
+     * @param taken how many messages have ever left the inbox
+     * @param inLines how many wait in lines
+     */
+    public record Counts(long timers, long keys, long taken, long inLines) {}
 
     /**
      * A place in an index by time. Invariant: the index has no entry before it.

@@ -49,7 +49,7 @@ public interface ShardMachine extends DecidingStateMachine<Input, Answer>, Query
     }
 
     @Override
-    default long parked() {
-        return state().head().progress().parked();
+    default DecidingStateMachine.StoredWork storedWork() {
+        return state().head().storedWork();
     }
 }

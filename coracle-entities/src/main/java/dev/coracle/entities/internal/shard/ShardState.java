@@ -58,7 +58,12 @@ public final class ShardState {
             byte[] value = Stored.LETTER.encode(letter);
             write(
                     List.of(new Batch.Write(RowKeys.inbox(index), value)),
-                    new Head(head.basis(), index, head.receivedBytes() + value.length, head.progress()));
+                    new Head(
+                            head.basis(),
+                            index,
+                            head.receivedBytes() + value.length,
+                            head.progress(),
+                            head.received() + 1));
         } else {
             accept((Batch) input, index, effects);
         }
@@ -77,7 +82,9 @@ public final class ShardState {
             throw new CommandRefusedException(
                     "the shard's effects have not begun; do not set effectsSince for entities");
         }
-        write(batch.writes(), new Head(index, head.receivedIndex(), head.receivedBytes(), batch.progress()));
+        write(
+                batch.writes(),
+                new Head(index, head.receivedIndex(), head.receivedBytes(), batch.progress(), head.received()));
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
             effects.emit(topics.computeIfAbsent(emit.topic(), name -> Topic.of(name, ENCODED)), emit.event());

@@ -42,10 +42,16 @@ public final class BatchDraft {
         lineIndex = new Agenda(RowKeys.LINES, before.lines(), rows, nowMillis);
         choreIndex = new Agenda(RowKeys.CHORES, before.chores(), rows, nowMillis);
         inbox = new Inbox(head, rows);
-        lines = new Lines(rows, lineIndex, this::nextId);
+        lines = new Lines(rows, lineIndex, this::nextId, before.counts().inLines());
         parking = new Parking(rows, retryIndex, lines, before.parked());
-        timers = new TimerRows(rows, timerIndex, parking);
-        chores = new Chores(rows, choreIndex, timers, this::nextId, nowMillis);
+        timers = new TimerRows(rows, timerIndex, parking, before.counts().timers());
+        chores = new Chores(
+                rows,
+                choreIndex,
+                timers,
+                this::nextId,
+                nowMillis,
+                before.counts().keys());
     }
 
     public long nextId() {
@@ -84,6 +90,7 @@ public final class BatchDraft {
                 retryIndex.cursor(),
                 lineIndex.cursor(),
                 choreIndex.cursor(),
-                mark);
+                mark,
+                new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count));
     }
 }

@@ -16,18 +16,21 @@ public final class Chores {
     private final TimerRows timers;
     private final LongSupplier ids;
     private final long nowMillis;
+    long keys;
 
-    Chores(Overlay rows, Agenda index, TimerRows timers, LongSupplier ids, long nowMillis) {
+    Chores(Overlay rows, Agenda index, TimerRows timers, LongSupplier ids, long nowMillis, long keys) {
         this.rows = rows;
         this.index = index;
         this.timers = timers;
         this.ids = ids;
         this.nowMillis = nowMillis;
+        this.keys = keys;
     }
 
     /** A request key counts until it is removed, so its row is never replaced. The keys of a second are removed together. */
     public void expireAfter(Duration time, byte[] row) {
         index.add(((nowMillis + time.toMillis()) / 1000 + 1) * 1000, ids.getAsLong(), row);
+        keys++;
     }
 
     /** Has an incarnation's rows removed, from a key on. */
@@ -44,6 +47,7 @@ public final class Chores {
         index.remove(due.timeMillis(), due.id());
         if (due.row()[0] == RowKeys.KEPT) {
             rows.delete(due.row());
+            keys--;
         } else {
             sweep(due.row());
         }

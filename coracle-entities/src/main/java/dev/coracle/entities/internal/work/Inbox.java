@@ -19,12 +19,14 @@ public final class Inbox {
     private final Deque<Listing.Item> page = new ArrayDeque<>();
     long takenIndex;
     long takenBytes;
+    long taken;
 
     Inbox(Head head, Overlay rows) {
         this.rows = rows;
         receivedIndex = head.receivedIndex();
         takenIndex = head.progress().takenIndex();
         takenBytes = head.progress().takenBytes();
+        taken = head.progress().counts().taken();
     }
 
     public Listing.@Nullable Item first() {
@@ -49,6 +51,7 @@ public final class Inbox {
                 "a message would overtake that of entry %d",
                 RowKeys.numberAt(first.row(), 1));
         rows.delete(row);
+        taken++;
         takenIndex = RowKeys.numberAt(row, 1);
         takenBytes += first.value().length;
     }

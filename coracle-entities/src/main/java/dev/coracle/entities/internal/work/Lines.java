@@ -21,11 +21,13 @@ public final class Lines {
     private final Overlay rows;
     private final Agenda ready;
     private final LongSupplier ids;
+    long count;
 
-    Lines(Overlay rows, Agenda ready, LongSupplier ids) {
+    Lines(Overlay rows, Agenda ready, LongSupplier ids, long count) {
         this.rows = rows;
         this.ready = ready;
         this.ids = ids;
+        this.count = count;
     }
 
     public boolean exists(String entity) {
@@ -40,6 +42,7 @@ public final class Lines {
     public void append(Letter letter) {
         Stored.Line line = of(letter.to());
         rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), Stored.LETTER.encode(letter));
+        count++;
         set(letter.to(), new Stored.Line(line.first(), line.end() + 1, line.readyId()));
     }
 
@@ -56,6 +59,7 @@ public final class Lines {
     public void removeFirst(String entity) {
         Stored.Line line = of(entity);
         rows.delete(RowKeys.of(RowKeys.WAITING, entity, line.first()));
+        count--;
         if (line.first() + 1 < line.end()) {
             set(entity, new Stored.Line(line.first() + 1, line.end(), line.readyId()));
         } else {

@@ -11,11 +11,13 @@ public final class TimerRows {
     private final Overlay rows;
     private final Agenda index;
     private final Parking parking;
+    long count;
 
-    TimerRows(Overlay rows, Agenda index, Parking parking) {
+    TimerRows(Overlay rows, Agenda index, Parking parking, long count) {
         this.rows = rows;
         this.index = index;
         this.parking = parking;
+        this.count = count;
     }
 
     public byte @Nullable [] firstDue() {
@@ -25,6 +27,7 @@ public final class TimerRows {
     public void put(byte[] row, Stored.Timer timer) {
         remove(row);
         rows.put(row, Stored.TIMER.encode(timer));
+        count++;
         index.add(timer.timeMillis(), timer.id(), row);
     }
 
@@ -33,6 +36,7 @@ public final class TimerRows {
         Stored.Timer timer = rows.get(row, Stored.TIMER);
         if (timer != null) {
             rows.delete(row);
+            count--;
             index.remove(timer.timeMillis(), timer.id());
             parking.remove(new WorkId(RowKeys.entityOf(row), timer.id()));
         }

@@ -19,13 +19,13 @@ public record Control(
         Gaps gaps,
         Closure closure,
         Proposals proposals,
-        EffectLoop work,
+        Runnable wakeLeader,
         long clusterId) {
     private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
     void perform(ControlTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
         // The clock may have been set forward.
-        work.wake();
+        wakeLeader.run();
         if (task.action() != ControlTask.Action.STATUS && state.origin().hasBegun()) {
             beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));
         } else {

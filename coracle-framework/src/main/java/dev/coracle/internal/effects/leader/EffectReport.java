@@ -1,5 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
+import dev.coracle.effects.DecidingStateMachine.StoredWork;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.Replies;
@@ -11,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Describes a group's pending effects: for the status, its warnings and the refusal of commands. Thread-safe, and never blocks. */
 public final class EffectReport {
@@ -30,7 +31,7 @@ public final class EffectReport {
     private final OutboxDispatcher dispatcher;
     private final Proposals proposals;
     private final Gaps gaps;
-    private final LongSupplier parked;
+    private final Supplier<StoredWork> storedWork;
     private final String group;
     private final long clusterId;
 
@@ -40,11 +41,11 @@ public final class EffectReport {
             OutboxDispatcher dispatcher,
             Proposals proposals,
             Gaps gaps,
-            LongSupplier parked,
+            Supplier<StoredWork> storedWork,
             String group,
             long clusterId) {
         this.gaps = gaps;
-        this.parked = parked;
+        this.storedWork = storedWork;
         this.group = group;
         this.state = state;
         this.limits = limits;
@@ -54,6 +55,8 @@ public final class EffectReport {
     }
 
     public EffectsStatus status() {
+        // Read first, so that work which becomes a backlog meanwhile is not missed.
+        StoredWork stored = storedWork.get();
         Origin origin = state.origin();
         EffectState.Counts counts = state.counts();
         List<EffectsStatus.Backlog> backlogs = state.pending().stream()
@@ -72,16 +75,21 @@ public final class EffectReport {
                 origin.active(),
                 origin.active() && origin.publishingCluster() != clusterId,
                 backlogs,
-                counts.timers(),
-                isCopyHeld() ? Duration.ZERO : since(counts.firstTimerMillis()),
-                counts.keys(),
+                counts.timers() + stored.timers(),
+                isCopyHeld() ? Duration.ZERO : overdue(counts, stored),
+                counts.keys() + stored.keys(),
                 counts.returned(),
                 limits.usage(),
                 isCopyHeld(),
                 state.isRecording(),
                 counts.refusedTimers(),
                 gaps(),
-                parked.getAsLong());
+                stored.parked(),
+                stored.waitingMessages());
+    }
+
+    private Duration overdue(EffectState.Counts counts, StoredWork stored) {
+        return since(Math.min(counts.firstTimerMillis(), stored.firstTimerMillis()));
     }
 
     boolean isCopyHeld() {
@@ -134,18 +142,20 @@ public final class EffectReport {
                     + " have a gap since a restore, a recovery or a changed rule; `cluster effects` lists all gaps");
         }
         EffectState.Counts counts = state.counts();
-        if (since(counts.firstTimerMillis()).compareTo(PATIENCE) > 0) {
+        StoredWork stored = storedWork.get();
+        Duration overdue = overdue(counts, stored);
+        if (overdue.compareTo(PATIENCE) > 0) {
             warnings.add("a timer has been due for "
-                    + since(counts.firstTimerMillis()).toSeconds() + " s"
+                    + overdue.toSeconds() + " s"
                     + (isCopyHeld()
                             ? ": " + MessageSender.HELD
                             : limits.backlog.isFull()
                                     ? ", and waits until fewer events and messages are pending"
                                     : ""));
         }
-        if (parked.getAsLong() > 0) {
-            warnings.add("timers or messages have failed, and are parked: " + parked.getAsLong()
-                    + ". They are repeated with growing pauses; deploy a fix, or discard them");
+        if (stored.parked() > 0) {
+            warnings.add("timers or messages have failed, and are parked: " + stored.parked()
+                    + ". They are repeated with growing pauses; `coracle entities parked` lists them");
         }
         for (Limits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
             if (part.fill() >= WARNING_FILL) {

@@ -40,8 +40,8 @@ public final class ReportCodec {
         writeGaps(
                 status.gaps(),
                 out.bool(status.copyHeld()).bool(status.recorded()).int64(status.refusedTimers()));
-        if (status.parked() > 0) {
-            out.int64(status.parked());
+        if (status.parked() > 0 || status.waitingMessages() > 0) {
+            out.int64(status.parked()).int64(status.waitingMessages());
         }
     }
 
@@ -81,7 +81,8 @@ public final class ReportCodec {
                         in.bool("recorded"),
                         in.int64("refusedTimers"),
                         readGaps(in),
-                        in.hasMore() ? in.int64("parked") : 0)
+                        in.hasMore() ? in.int64("parked") : 0,
+                        in.hasMore() ? in.int64("waitingMessages") : 0)
                 : new EffectsStatus(active, held, backlogs, timers, overdue, keys, returned, usage);
     }
 

@@ -235,12 +235,10 @@ final class EffectDrain {
     DeletionReport report(boolean existed) {
         Map<String, EffectsStatus> dropped = new TreeMap<>(statuses);
         dropped.values()
-                .removeIf(status -> status.backlogs().isEmpty() && status.timers() == 0 && status.parked() == 0);
-        statuses.forEach((group, status) -> {
-            if (hasReceived(status)) {
-                problems.putIfAbsent(group, "it had not run all messages that it had received");
-            }
-        });
+                .removeIf(status -> status.backlogs().isEmpty()
+                        && status.timers() == 0
+                        && status.parked() == 0
+                        && status.waitingMessages() == 0);
         return new DeletionReport(existed, dropped, problems);
     }
 }

@@ -28,7 +28,7 @@ class CallFormatsTest {
     void requestsAndRepliesKeepTheirBytes() throws Exception {
         List<Gap> gaps = List.of(new Gap("a", "b", ID, EffectId.NONE, "lost"));
         EffectsStatus status =
-                new EffectsStatus(true, true, List.of(), 1, Duration.ZERO, 2, 3, List.of(), true, true, 4, gaps, 0);
+                new EffectsStatus(true, true, List.of(), 1, Duration.ZERO, 2, 3, List.of(), true, true, 4, gaps, 0, 0);
         List<String> lines = List.of(
                 line(
                         "deletion",

@@ -167,7 +167,8 @@ class EffectFormatsTest {
                 true,
                 4,
                 gaps,
-                5);
+                5,
+                6);
         byte[] deletion = ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
         assertThat(ReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
         assertThat(ReportCodec.decodeDeletion("a", new byte[] {1}).unanswered()).containsExactly("a");

@@ -51,7 +51,7 @@ public final class Applier extends ApplicationAgent {
     /** Creates the {@code RestoreException} for a snapshot that cannot be restored; its constructor is not public. */
     private final BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure;
 
-    private final ApplierActivity activity = new ApplierActivity();
+    private final ApplierActivity activity;
 
     /**
      * Whether this applier runs on a real thread rather than in the simulator. Only then may several replies share one
@@ -78,6 +78,7 @@ public final class Applier extends ApplicationAgent {
         this.group = settings.group;
         this.configuration = settings.initialConfiguration;
         this.stateMachine = stateMachine;
+        this.activity = new ApplierActivity(stateMachine::unloggedWork);
         this.snapshots = snapshots;
         this.observer = settings.storageObserver;
         this.clock = settings.storageClock;

@@ -2,6 +2,7 @@ package dev.coracle.node.internal.apply;
 
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,12 @@ public final class ApplierActivity {
     /** The thread that is currently calling the state machine, or null. */
     private final AtomicReference<@Nullable Thread> thread = new AtomicReference<>();
 
+    private final Supplier<@Nullable String> unloggedWork;
+
+    ApplierActivity(Supplier<@Nullable String> unloggedWork) {
+        this.unloggedWork = unloggedWork;
+    }
+
     void enter() {
         thread.lazySet(Thread.currentThread());
     }
@@ -62,6 +69,10 @@ public final class ApplierActivity {
 
     /** Describes the state machine call in progress and its log index, for a warning. */
     public String describe() {
+        String unlogged = unloggedWork.get();
+        if (unlogged != null) {
+            return unlogged;
+        }
         return (thread.get() == null ? "waiting for its thread after entry " : step.text) + index;
     }
 

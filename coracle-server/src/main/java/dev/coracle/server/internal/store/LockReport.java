@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.coracle.server.internal.base.Terminal;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockState;
 import java.time.Duration;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.stream.Collectors;
 
 /** Prints locks as a table or as JSON. Their texts come from any client, and must not control a terminal. */
 public final class LockReport {
@@ -72,19 +72,8 @@ public final class LockReport {
 
     /** The beginning of a text, with escapes for the characters that move the cursor or cannot be seen. */
     public static String text(String raw) {
-        String shown = raw.codePoints()
-                .limit(MAX_CHARACTERS)
-                .mapToObj(LockReport::visible)
-                .collect(Collectors.joining());
+        String shown = Terminal.visible(raw.codePoints().limit(MAX_CHARACTERS));
         return raw.codePointCount(0, raw.length()) > MAX_CHARACTERS ? shown + "..." : shown;
-    }
-
-    private static String visible(int character) {
-        return switch (Character.getType(character)) {
-            case Character.CONTROL, Character.FORMAT, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR ->
-                String.format(Locale.ROOT, "\\u%04x", character);
-            default -> Character.toString(character);
-        };
     }
 
     /**

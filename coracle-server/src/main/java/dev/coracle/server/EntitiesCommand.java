@@ -1,0 +1,180 @@
+package dev.coracle.server;
+
+import static org.assertj.core.api.Assertions.fail;
+
+import dev.coracle.HostClient;
+import dev.coracle.RaftException;
+import dev.coracle.commands.OptionsFromEnvironment;
+import dev.coracle.commands.RaftClientOptions;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.server.internal.base.Terminal;
+import dev.coracle.server.internal.entities.EntityPrinter;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+
+/** The command {@code entities}: {@link EntityAdmin} for operators. It needs none of the application's classes. */
+@Command(
+        name = "entities",
+        header = "Shows an entity, and lists, repeats or discards parked work.",
+        description = {
+            "",
+            "  coracle entities show accounts alice --at HOST:PORT",
+            "  coracle entities parked accounts --at HOST:PORT",
+            "",
+            "If hosts check roles, these commands need coracle:administrator.",
+            ""
+        },
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            EntitiesCommand.Show.class,
+            EntitiesCommand.Parked.class,
+            EntitiesCommand.Repeat.class,
+            EntitiesCommand.Discard.class
+        })
+public final class EntitiesCommand {
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            scope = ScopeType.INHERIT,
+            description = "Show this help message and exit.")
+    @SuppressWarnings("UnusedVariable") // Picocli reads it.
+    private boolean help;
+
+    /** A command that has no arguments yet. */
+    public EntitiesCommand() {}
+
+    @Command(
+            exitCodeListHeading = "%nExit status:%n",
+            exitCodeList = {"0:it is done", "1:it is not: the text says why", "2:wrong arguments"})
+    abstract static class Operation implements Callable<Integer> {
+        @Spec
+        private CommandSpec spec;
+
+        @Parameters(index = "0", paramLabel = "TYPE", description = "The name of the entities' type, such as accounts.")
+        private String type = "";
+
+        @Option(
+                names = "--copy",
+                paramLabel = "GROUP",
+                description = "Acts on a shard that was restored under this name.")
+        private @Nullable String copy;
+
+        @Mixin
+        private RaftClientOptions client;
+
+        abstract int run(EntityAdmin admin, PrintWriter out) throws IOException;
+
+        @Override
+        public Integer call() {
+            try (HostClient hosts = client.hosts().open()) {
+                return run(
+                        copy == null ? EntityAdmin.of(hosts, type) : EntityAdmin.ofCopy(hosts, type, copy),
+                        spec.commandLine().getOut());
+            } catch (IllegalArgumentException e) {
+                String text = String.valueOf(e.getMessage())
+                        .replaceFirst("^addresses: ", "--at: ")
+                        .replaceFirst("^limit: ", "--limit: ");
+                throw new ParameterException(spec.commandLine(), Terminal.visible(text.codePoints()), e);
+            } catch (CompletionException | RaftException e) {
+                return fail(String.valueOf(RaftException.of(e).getMessage()));
+            } catch (IOException e) {
+                return fail(String.valueOf(e.getMessage()));
+            }
+        }
+
+        int fail(String text) {
+            spec.commandLine().getErr().println(spec.root().name() + ": " + Terminal.visible(text.codePoints()));
+            return ExitCode.SOFTWARE;
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = "Prints an entity's shard, state, timers and parked work.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Show extends Operation {
+        @Parameters(
+                index = "1",
+                paramLabel = "KEY",
+                description = "The entity's key. Put -- before one that begins with a hyphen.")
+        private String key = "";
+
+        @Option(names = "--json", description = "Prints a JSON object.")
+        private boolean json;
+
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) throws IOException {
+            new EntityPrinter(out, json).print(admin.inspect(key).join());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "parked",
+            description = "Lists the timers and messages that have failed, with their ids and reasons.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Parked extends Operation {
+        @Option(names = "--after", paramLabel = "ID", description = "Continues a list after this id.")
+        private String after = "";
+
+        @Option(names = "--limit", paramLabel = "N", description = "Lists so many at most (default: 100).")
+        private int limit = 100;
+
+        @Option(names = "--json", description = "Prints a JSON object.")
+        private boolean json;
+
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) throws IOException {
+            new EntityPrinter(out, json).print(admin.parked(after, limit).join());
+            return ExitCode.OK;
+        }
+    }
+
+    abstract static class Change extends Operation {
+        @Parameters(index = "1", paramLabel = "ID", description = "The parked work, as it is listed.")
+        String id = "";
+
+        int report(boolean wasParked, PrintWriter out, String done) {
+            if (!wasParked) {
+                return fail("nothing was changed: " + id
+                        + " is not parked. It may have run or been discarded; list the parked work again");
+            }
+            out.println(done);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "repeat",
+            description = "Tries parked work again now, even if it has hung or ended leaders.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Repeat extends Change {
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) {
+            return report(admin.repeat(id).join(), out, "Its pause is over. It stays parked if it fails again.");
+        }
+    }
+
+    @Command(
+            name = "discard",
+            description = "Drops parked work for good. The sender of a message gets its refund, if it has one.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Discard extends Change {
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) {
+            return report(admin.discard(id).join(), out, "It is discarded.");
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package dev.coracle.server.internal.base;
+
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Keeps the texts of clients from controlling a terminal. */
+public final class Terminal {
+    private Terminal() {}
+
+    /** Escapes the characters that move the cursor or cannot be seen. */
+    public static String visible(IntStream codePoints) {
+        return codePoints.mapToObj(Terminal::visible).collect(Collectors.joining());
+    }
+
+    private static String visible(int character) {
+        return switch (Character.getType(character)) {
+            case Character.CONTROL, Character.FORMAT, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR ->
+                String.format(Locale.ROOT, "\\u%04x", character);
+            default -> Character.toString(character);
+        };
+    }
+}

@@ -1,0 +1,192 @@
+package dev.coracle.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.coracle.Codec;
+import dev.coracle.GroupRestore;
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.RaftHost;
+import dev.coracle.ValueStateMachine;
+import dev.coracle.commands.ClusterCommand;
+import dev.coracle.effects.Once;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.RaftMetrics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+@Tag("slow")
+@Timeout(120)
+class EntitiesCommandTest {
+    private static final String HOSTILE = "a\u001b[2J\nforged\u009b";
+    private static final EntityType<Note> TYPE =
+            EntityType.of("notes", Note.class, Request.class).replicas(1);
+    private static final Semaphore FINISHED = new Semaphore(0);
+
+    private static RaftHost host;
+
+    record Note(String text) {}
+
+    sealed interface Request extends Command<Note, Void> {}
+
+    /** Leaves a pending timer, a parked timer, a parked message and one behind it. */
+    record Begin() implements Request {
+        @Override
+        public Void run(Entity<Note> note) {
+            note.set(new Note(HOSTILE));
+            note.schedule("later", Instant.parse("2999-01-01T00:00:00Z"), new Finish());
+            note.schedule("now", note.now(), new Fail());
+            note.send(TYPE, note.key(), new Fail());
+            note.send(TYPE, note.key(), new Finish());
+            note.send(TYPE, "other", new Finish());
+            return null;
+        }
+    }
+
+    record Fail() implements Request {
+        @Override
+        public Void run(Entity<Note> note) {
+            throw new IllegalStateException(HOSTILE);
+        }
+    }
+
+    record Finish() implements Request {
+        @Override
+        public Void run(Entity<Note> note) {
+            FINISHED.release();
+            return null;
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        GroupType<Long, Long, ?> plain = GroupType.of(
+                "plain",
+                group -> new ValueStateMachine<Long, Long, Long>(
+                        0L, Codec.int64(), (state, command) -> new ValueStateMachine.Next<>(state, command)),
+                Codec.int64(),
+                Codec.int64());
+        host = TYPE.addTo(RaftHost.builder(), 1)
+                .shards("plain", plain, 1)
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(folder)
+                .segmentBytes(1 << 20)
+                .requestTimeout(Duration.ofSeconds(60))
+                .start();
+    }
+
+    @AfterAll
+    static void close() {
+        host.close();
+    }
+
+    private static String run(int status, String arguments) {
+        StringWriter text = new StringWriter();
+        int actual = new CommandLine(arguments.startsWith("effects") ? new ClusterCommand() : new EntitiesCommand())
+                .setOut(new PrintWriter(text))
+                .setErr(new PrintWriter(text))
+                .execute((arguments + " --at " + host.raftAddress()).split(" ", -1));
+        assertThat(actual).as("%s", text).isEqualTo(status);
+        assertThat(text.toString()).matches("[ -~\\r\\n]+");
+        return text.toString();
+    }
+
+    private static JsonNode json(String arguments) throws IOException {
+        return new ObjectMapper().readTree(run(0, arguments + " --json"));
+    }
+
+    private static void begin(String key) throws InterruptedException {
+        Entities.of(host, TYPE).of(key).call(new Begin(), Once.key("k")).join();
+        FINISHED.acquire();
+    }
+
+    @Test
+    void anOperatorFindsRepeatsAndDiscardsParkedWork() throws Exception {
+        begin("ann");
+        assertThat(run(0, "show notes ann"))
+                .contains(
+                        "shard: notes/0",
+                        "state: Note[text=a\\u001b",
+                        "timer later at 2999-01-01T00:00:00Z: Finish[]",
+                        "message from notes/ann",
+                        "messages that wait for it: 1");
+        assertThat(json("show notes ann").get("state").asText()).contains(HOSTILE);
+        assertThat(json("show notes bob").get("state").isNull()).isTrue();
+        assertThat(run(1, "effects --group notes --timers"))
+                .contains(
+                        "timers 2, keys 1", "messages that wait: 1", "parked timers and messages: 2", "entities show");
+        assertThat(host.status("notes/0").orElseThrow().warnings())
+                .anyMatch(text -> text.contains("`coracle entities parked`"));
+        var meters = new SimpleMeterRegistry();
+        new RaftMetrics(host, new MemberObserver()).bindTo(meters);
+        assertThat(meters.get("coracle.effects.parked")
+                        .tag("type", "notes")
+                        .gauge()
+                        .value())
+                .isEqualTo(2);
+        assertThat(meters.get("coracle.effects.messages.waiting")
+                        .tag("type", "notes")
+                        .gauge()
+                        .value())
+                .isOne();
+
+        JsonNode first = json("parked notes --limit 1");
+        assertThat(first.get("moreParked").asBoolean()).isTrue();
+        String timer = first.at("/parked/0/id").asText();
+        String message =
+                json("parked notes --after " + timer).at("/parked/0/id").asText();
+        run(0, "discard notes " + timer);
+        assertThat(run(1, "discard notes " + timer)).contains("nothing was changed");
+        run(0, "repeat notes " + message);
+        run(0, "discard notes " + message);
+        FINISHED.acquire();
+        assertThat(run(0, "parked notes")).startsWith("No parked work");
+        run(0, "effects --group notes");
+
+        assertThat(run(2, "repeat notes 7")).contains("must be NUMBER@KEY");
+        assertThat(run(2, "parked notes --limit 0")).startsWith("--limit: 0");
+        assertThat(run(2, "show notes " + "x".repeat(257))).contains("257 bytes");
+        assertThat(run(1, "show nothing ann")).contains("nothing");
+        run(1, "show plain ann");
+
+        begin("cy");
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        assertThat(json("parked notes").get("parked")).hasSize(2);
+        host.backup(backup);
+        try (HostClient client = HostClient.builder()
+                .addresses(host.raftAddress())
+                .requestTimeout(Duration.ofSeconds(60))
+                .open()) {
+            client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup.toByteArray()))
+                    .only("notes/0")
+                    .as("copy"));
+        }
+        assertThat(run(0, "show notes cy --copy copy")).contains("shard: copy");
+        assertThat(host.deleteAndReport("copy").join().lines())
+                .contains(
+                        "copy: dropped timers: 3",
+                        "copy: dropped parked timers and messages: 2",
+                        "copy: dropped received messages that had not run: 1");
+    }
+}
