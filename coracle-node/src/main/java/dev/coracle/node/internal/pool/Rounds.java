@@ -17,16 +17,18 @@ public final class Rounds extends AgentPool implements Agent {
     /** A round of more agents than this shows that the host is busy. */
     private static final int BUSY_AGENTS = 4;
 
-    /** A round of more agents than this is worth a pause. */
-    private static final int PACED_AGENTS = 8;
-
     private static final long BUSY_NANOS = 10_000_000;
 
     /** The least time from the start of a large round to that of the next, so that more agents share one action. */
-    static final long PACE_NANOS = 3_000_000;
+    static final long PACE_NANOS = 1_500_000;
+
+    /** That time is longer after a very large round: this much for each agent, up to a maximum. */
+    private static final long AGENT_PACE_NANOS = 100_000;
+
+    private static final long MAX_PACE_NANOS = 5_000_000;
 
     /** Large rounds overload the host if they take more than one part in so many of the time. */
-    private static final int OVERLOAD_DIVISOR = 5;
+    private static final int OVERLOAD_DIVISOR = 12;
 
     /** How far {@link #loadUntilNanos} is ahead in an overload. The rounds of idle groups' ticks stay well below this. */
     private static final long OVERLOAD_NANOS = 50_000_000;
@@ -134,8 +136,8 @@ public final class Rounds extends AgentPool implements Agent {
             }
             if (count > BUSY_AGENTS) {
                 busyUntilNanos = nowNanos + BUSY_NANOS;
-                pausing = !acceptsHelp && count > PACED_AGENTS;
-                resumeNanos = nowNanos + PACE_NANOS;
+                pausing = !acceptsHelp;
+                resumeNanos = nowNanos + Math.max(PACE_NANOS, Math.min(count * AGENT_PACE_NANOS, MAX_PACE_NANOS));
             }
         }
         if (round == null) {

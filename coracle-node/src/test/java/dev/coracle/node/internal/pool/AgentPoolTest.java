@@ -480,9 +480,11 @@ class AgentPoolTest {
         }
 
         assertThat(isOverloadedAfter(rounds, 100, 4, 0)).as("small rounds").isFalse();
-        assertThat(isOverloadedAfter(rounds, 100, 9, 9 * MILLI)).as("rare ones").isFalse();
-        assertThat(isOverloadedAfter(rounds, 100, 9, 6 * MILLI)).isTrue();
-        assertThat(isOverloadedAfter(rounds, 30, 1, 0)).as("soon afterwards").isFalse();
+        assertThat(isOverloadedAfter(rounds, 100, 9, 23 * MILLI))
+                .as("rare ones")
+                .isFalse();
+        assertThat(isOverloadedAfter(rounds, 100, 9, 18 * MILLI)).isTrue();
+        assertThat(isOverloadedAfter(rounds, 40, 1, 0)).as("soon afterwards").isFalse();
     }
 
     private boolean isOverloadedAfter(Rounds rounds, int count, int agents, long pauseNanos) {
