@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /** Three hosts on free ports, and those that join them. Their standard input is a pipe from this process, so they end when it does. */
 public final class HostProcesses implements AutoCloseable {
@@ -50,8 +52,15 @@ public final class HostProcesses implements AutoCloseable {
 
     /** Starts a host, for the first time or again. */
     public void start(String address) throws IOException {
+        start(address, List.of());
+    }
+
+    /** The same with further options for its JVM. */
+    public void start(String address, List<String> jvmOptions) throws IOException {
+        List<String> options = new ArrayList<>(ThisProgram.SMALL);
+        options.addAll(jvmOptions);
         Path directory = directory(address);
-        List<String> command = new ArrayList<>(ThisProgram.command(ThisProgram.SMALL, program.getName()));
+        List<String> command = new ArrayList<>(ThisProgram.command(options, program.getName()));
         command.addAll(List.of(directory.toString(), address));
         command.addAll(addresses);
         processes.put(
@@ -71,6 +80,15 @@ public final class HostProcesses implements AutoCloseable {
         }
         joiners.add(address);
         start(address);
+    }
+
+    /** Ends a host's input, so that it hands its groups over, and waits for its end. */
+    public void stop(String address, Duration timeout) throws IOException, InterruptedException {
+        Process process = Objects.requireNonNull(processes.get(address));
+        process.getOutputStream().close();
+        if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+            throw new IOException("the host at " + address + " did not stop within " + timeout.toSeconds() + " s");
+        }
     }
 
     /** Sends SIGKILL, and waits for the end. */

@@ -4,13 +4,12 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftException;
 import dev.coracle.cli.torture.Shell.ShellException;
 import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.cli.torture.host.EntityMap;
 import dev.coracle.cli.torture.host.Events;
 import dev.coracle.cli.torture.host.Events.Event;
 import dev.coracle.cli.torture.host.HostProgram;
 import dev.coracle.cli.torture.host.ShardedMap;
 import dev.coracle.commands.WalCommand;
-import dev.coracle.examples.bank.Bank;
-import dev.coracle.examples.bank.Customers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -28,7 +27,6 @@ final class Hosts implements AutoCloseable {
     /** The option of {@code torture} that makes it a host. The host's arguments follow. */
     static final String AS_HOST = "--as-host";
 
-    private static final int CUSTOMERS_IN_FLIGHT = 2;
     private static final int MAX_CONNECT_TRIES = 10;
 
     private final Torture.Options options;
@@ -38,7 +36,7 @@ final class Hosts implements AutoCloseable {
     private final Events events;
     private final List<HostClient> clients = new ArrayList<>();
     /** Null until the bank has started. */
-    private @Nullable Customers customers;
+    private @Nullable BankLoad bank;
 
     private @Nullable Moves moves;
 
@@ -61,7 +59,9 @@ final class Hosts implements AutoCloseable {
                 statement.toString(),
                 HostProgram.REPLICAS,
                 String.valueOf(options.hasMoves() ? Moves.REPLICAS : 0),
-                "--on-disk=" + options.isOnDisk());
+                "--on-disk=" + options.isOnDisk(),
+                "--hosts",
+                "--entities=" + options.hasEntities());
     }
 
     private List<String> addresses() {
@@ -73,6 +73,10 @@ final class Hosts implements AutoCloseable {
         HostClient client = open(timeout);
         for (int tries = 1; ; tries++) {
             try {
+                if (options.hasEntities()) {
+                    EntityMap entities = EntityMap.of(client);
+                    return (member, key, value) -> entities.send(key, value);
+                }
                 ShardedMap map = ShardedMap.of(client, options.isOnDisk());
                 return (member, key, value) -> map.send(key, value);
             } catch (RaftException late) {
@@ -95,13 +99,13 @@ final class Hosts implements AutoCloseable {
 
     /** Opens the bank's accounts, and starts its customers. */
     void startBank(Duration timeout) throws IOException, InterruptedException {
-        Bank bank = new Bank(open(timeout), statement);
         try {
-            bank.open();
+            bank = options.hasEntities()
+                    ? BankLoad.ofEntities(open(timeout), statement)
+                    : BankLoad.ofMachines(() -> open(timeout), statement);
         } catch (ExecutionException e) {
             throw new IOException("the bank's accounts were not opened: " + e.getMessage(), e);
         }
-        customers = bank.serve(CUSTOMERS_IN_FLIGHT);
     }
 
     void startMoves(Duration timeout) {
@@ -110,16 +114,26 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    List<Check> endMoves() throws IOException, ShellException, InterruptedException {
-        return moves == null ? List.of() : moves.end();
+    /** Ends the moves, and compares the replicas that the hosts' digests have not read. */
+    List<Check> compareReplicas(Duration timeout) throws IOException, ShellException, InterruptedException {
+        if (moves != null) {
+            return moves.end();
+        }
+        return options.hasEntities()
+                ? List.of(Check.of(
+                        "the replicas have equal rows",
+                        Moves.REPLICAS,
+                        "of each shard",
+                        Moves.differences(open(timeout))))
+                : List.of();
     }
 
     /** Stops the customers, and counts the money and the events. */
-    Check auditBank(Duration timeout) throws InterruptedException {
+    Check auditBank() throws InterruptedException {
         String what = "the bank's money and events are exact";
         try {
-            Objects.requireNonNull(customers).close();
-            return Check.of(what, new Bank(open(timeout), statement).audit(), "bookings", List.of());
+
+            return Check.of(what, Objects.requireNonNull(bank).audit().run(), "bookings", List.of());
         } catch (IOException | ExecutionException e) {
             return new Check(what, false, String.valueOf(e.getMessage()));
         }
@@ -159,8 +173,8 @@ final class Hosts implements AutoCloseable {
 
     @Override
     public void close() {
-        if (customers != null) {
-            customers.stop();
+        if (bank != null) {
+            bank.stop().run();
         }
         if (moves != null) {
             moves.stop();

@@ -92,7 +92,18 @@ final class Moves {
             if (!status.isSettled() || shares.getMax() - shares.getMin() > 1) {
                 problems.add(status.toString());
             }
-            for (PlacementStatus.Group group : assigned(status)) {
+            problems.addAll(differences(hosts));
+        } catch (ExecutionException e) {
+            problems.add(String.valueOf(e.getMessage()));
+        }
+        return List.of(Check.of("the moved replicas are even and equal", begun.get(), "moves on request", problems));
+    }
+
+    /** Compares the replicas of each group that has {@link #REPLICAS} of them. */
+    static List<String> differences(HostClient hosts) throws InterruptedException {
+        List<String> problems = new ArrayList<>();
+        try {
+            for (PlacementStatus.Group group : assigned(hosts.placement().get())) {
                 Verification result = hosts.verify(group.name(), PATIENCE).get();
                 if (!result.problems().isEmpty() || result.digests().size() != REPLICAS) {
                     problems.add(group.name() + ": " + result);
@@ -101,6 +112,6 @@ final class Moves {
         } catch (ExecutionException e) {
             problems.add(String.valueOf(e.getMessage()));
         }
-        return List.of(Check.of("the moved replicas are even and equal", begun.get(), "moves on request", problems));
+        return problems;
     }
 }

@@ -71,6 +71,7 @@ final class Torture implements Run {
      * @param isOnDisk whether the states are in RocksDB
      * @param isOfHosts whether the members are hosts with shards
      * @param hasMoves whether those shards have three replicas, which are moved
+     * @param hasEntities whether those shards hold entities
      * @param older the jar of an older version, with which all begin and from which they are upgraded; null for none
      * @param withOlderMembers whether members of this version are told of those that are older, until there is none
      * @param folder where everything goes
@@ -86,6 +87,7 @@ final class Torture implements Run {
             boolean isOnDisk,
             boolean isOfHosts,
             boolean hasMoves,
+            boolean hasEntities,
             @Nullable Path older,
             boolean withOlderMembers,
             Path folder,
@@ -360,8 +362,8 @@ final class Torture implements Run {
                 areEqual,
                 areEqual ? states.iterator().next() : states.toString());
         if (hosts != null) {
-            checks.add(hosts.auditBank(START_TIMEOUT));
-            checks.addAll(hosts.endMoves());
+            checks.add(hosts.auditBank());
+            checks.addAll(hosts.compareReplicas(START_TIMEOUT));
         }
         readBack(clients, recorder);
         judge(recorder, nemesis);

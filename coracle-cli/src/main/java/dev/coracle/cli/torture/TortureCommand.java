@@ -130,6 +130,11 @@ public final class TortureCommand implements Callable<Integer> {
                     "With --hosts, then 4 by default: each shard has three replicas, which are moved all the time.")
     private boolean hasMoves;
 
+    @Option(
+            names = "--entities",
+            description = "With --hosts: the map and the bank are entities, and each process charges its own fee.")
+    private boolean hasEntities;
+
     @Option(names = Hosts.AS_HOST, hidden = true, arity = "1..*", description = "This process is a tortured host.")
     private @Nullable List<String> hostArguments;
 
@@ -194,6 +199,7 @@ public final class TortureCommand implements Callable<Integer> {
         require(
                 !hasMoves || (isOfHosts && (nodes == null || nodes > 3)),
                 "--moves: needs --hosts, and more than 3 --nodes");
+        require(!hasEntities || isOfHosts, "--entities: needs --hosts");
         for (Fault fault : faults()) {
             require(isOfHosts || !fault.needsHosts(), "--faults: " + fault + " needs --hosts");
         }
@@ -207,7 +213,7 @@ public final class TortureCommand implements Callable<Integer> {
             }
             if (hostArguments != null) {
                 endWithInput(System.in, Thread.currentThread());
-                print(HostProgram.run(hostArguments, isOnDisk));
+                print(HostProgram.run(hostArguments, isOnDisk, hasEntities));
                 return CommandLine.ExitCode.SOFTWARE;
             }
             // Signals need no namespaces.
@@ -284,6 +290,9 @@ public final class TortureCommand implements Callable<Integer> {
         if (hasMoves) {
             command.add("--moves");
         }
+        if (hasEntities) {
+            command.add("--entities");
+        }
         if (older != null) {
             command.addAll(List.of("--upgrade-from", older.toString()));
         }
@@ -319,6 +328,7 @@ public final class TortureCommand implements Callable<Integer> {
                 isOnDisk,
                 isOfHosts,
                 hasMoves,
+                hasEntities,
                 older == null ? null : older.toRealPath(),
                 withOlderMembers,
                 where,
@@ -397,6 +407,7 @@ public final class TortureCommand implements Callable<Integer> {
                 + (isOfStore ? " --store" : "")
                 + (isOfHosts ? " --hosts" : "")
                 + (hasMoves ? " --moves" : "")
+                + (hasEntities ? " --entities" : "")
                 + (isOnDisk ? " --on-disk" : "")
                 + (isLying ? " --lying-disk" : "")
                 + (older == null ? "" : " --upgrade-from " + older)

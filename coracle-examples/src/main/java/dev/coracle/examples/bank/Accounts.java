@@ -17,7 +17,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The accounts of one shard. Only accounts that were opened take money. */
+/**
+ * The accounts of one shard. Only accounts that were opened take money.
+ *
+ * @deprecated the demo uses the entity {@code Account} in {@code dev.coracle.examples.ledger}
+ */
+@Deprecated
 public final class Accounts
         implements ActiveStateMachine<Accounts.Request, Long>, QueryableStateMachine<Accounts.Request, Long> {
     /** The commands and queries. Each gives a balance, unless it says otherwise. */

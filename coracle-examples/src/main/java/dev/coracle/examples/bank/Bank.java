@@ -3,10 +3,6 @@ package dev.coracle.examples.bank;
 import dev.coracle.HostClient;
 import dev.coracle.Shards;
 import dev.coracle.effects.Once;
-import dev.coracle.examples.bank.Accounts.Balance;
-import dev.coracle.examples.bank.Accounts.Bookings;
-import dev.coracle.examples.bank.Accounts.Open;
-import dev.coracle.examples.bank.Accounts.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +15,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** The bank from outside of its hosts: it opens the accounts, lets customers in, and counts the money. */
+/**
+ * The bank from outside of its hosts: it opens the accounts, lets customers in, and counts the money.
+ *
+ * @deprecated the demo uses {@link dev.coracle.examples.ledger.Ledger}
+ */
+@Deprecated
 public final class Bank {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -28,7 +29,7 @@ public final class Bank {
     private static final int POLL_MILLIS = 100;
 
     private final HostClient client;
-    private final Shards<Request, Long> shards;
+    private final Shards<Accounts.Request, Long> shards;
     private final Path statement;
 
     /** Takes the file to which the hosts publish the bookings. */
@@ -42,7 +43,7 @@ public final class Bank {
     public void open() throws InterruptedException, ExecutionException {
         for (String name : Customers.NAMES) {
             shards.of(name)
-                    .propose(new Open(name, OPENING_CENTS), Once.key("open " + name))
+                    .propose(new Accounts.Open(name, OPENING_CENTS), Once.key("open " + name))
                     .get();
         }
     }
@@ -69,8 +70,8 @@ public final class Bank {
         long total = 0;
         long events = 0;
         for (String name : Customers.NAMES) {
-            long balance = shards.of(name).query(new Balance(name)).get();
-            long bookings = shards.of(name).query(new Bookings(name)).get();
+            long balance = shards.of(name).query(new Accounts.Balance(name)).get();
+            long bookings = shards.of(name).query(new Accounts.Bookings(name)).get();
             long booked = LongStream.rangeClosed(1, bookings)
                     .map(number -> published.getOrDefault(name + " " + number, 0L))
                     .sum();

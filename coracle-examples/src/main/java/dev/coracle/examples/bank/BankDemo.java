@@ -6,6 +6,9 @@ import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.HostProcesses;
+import dev.coracle.examples.ledger.Ledger;
+import dev.coracle.examples.ledger.LedgerHost;
+import dev.coracle.examples.ledger.Payers;
 import dev.coracle.node.StorageException;
 import dev.coracle.server.Signals;
 import java.io.ByteArrayInputStream;
@@ -13,9 +16,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import org.rocksdb.RocksDB;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,10 +32,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "bank",
         description =
-                "Runs accounts on three hosts, kills one, restores a backup that was taken under load, and counts the money.")
+                "Runs accounts as entities on three hosts through a command that throws, a kill, a new fee and a restore, and counts the money.")
 public final class BankDemo implements Callable<Integer> {
-    private static final int IN_FLIGHT = 16;
-    private static final int REQUESTS = 200;
+    private static final int PAYERS = 4;
+    private static final int REQUESTS = 50;
+    private static final long NEW_FEE_CENTS = 3;
     private static final int INTERRUPTED = 130;
 
     @Option(
@@ -47,10 +54,12 @@ public final class BankDemo implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        // The archive lacks RocksDB, and the command line says what to do only if this process misses it.
+        Class<?> unused = RocksDB.class;
         Signals.onStop(Thread.currentThread()::interrupt);
         Path folder = Files.createTempDirectory("coracle-bank-");
         int status = CommandLine.ExitCode.OK;
-        try (HostProcesses hosts = new HostProcesses(folder, BankHost.class)) {
+        try (HostProcesses hosts = new HostProcesses(folder, LedgerHost.class)) {
             restore(hosts, runAndBackUp(hosts));
         } catch (InterruptedException e) {
             status = INTERRUPTED;
@@ -64,33 +73,73 @@ public final class BankDemo implements Callable<Integer> {
     }
 
     private byte[] runAndBackUp(HostProcesses hosts) throws IOException, InterruptedException, ExecutionException {
-        print("Starting three hosts with %d accounts on %d shards", Customers.NAMES.size(), BankHost.SHARDS);
+        print("Starting three hosts with accounts on %d shards", LedgerHost.SHARDS);
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
-        try (HostClient client = start(hosts)) {
-            Bank bank = bank(client, hosts);
+        try (HostClient client = start(hosts, hosts.addresses())) {
+            Ledger bank = awaitBank(client, hosts);
             bank.open();
+            print("Sending a hold without a duration");
+            print("  only that call fails: %s", bank.sendBrokenHold());
             String victim = hosts.addresses().get(0);
-            print("Sending transfers and holds, each twice, and killing a host (SIGKILL) in the middle");
-            try (Customers customers = bank.serve(IN_FLIGHT)) {
-                customers.await(REQUESTS, Bank.TIMEOUT);
+            awaitCanStop(client, victim);
+            print("Sending transfers and holds, with repetitions, and killing a host (SIGKILL) in the middle");
+            Payers payers = bank.serve(PAYERS);
+            try {
+                payers.await(REQUESTS);
                 hosts.kill(victim);
-                customers.await(REQUESTS, Bank.TIMEOUT);
-            }
-            audit(bank);
-            print("Taking a backup while the transfers go on");
-            try (Customers customers = bank.serve(IN_FLIGHT)) {
-                customers.await(REQUESTS / 2, Bank.TIMEOUT);
+                payers.await(REQUESTS);
+                // The hosts that start need the processors.
+                payers.setPause(Duration.ofMillis(500));
+                deploy(hosts, client, victim);
+                payers.setPause(Duration.ZERO);
+                payers.await(REQUESTS / 2);
+                print("Taking a backup while the transfers go on");
                 client.backup(backup);
-                customers.await(REQUESTS / 2, Bank.TIMEOUT);
+                payers.await(REQUESTS / 2);
+                payers.finish();
+            } finally {
+                payers.stop();
+            }
+            bank.transfersByFee().forEach((fee, count) -> print("  transfers with a fee of %d: %,d", fee, count));
+            if (!bank.transfersByFee().containsKey(NEW_FEE_CENTS)) {
+                throw new IOException("FAILED: no transfer has cost the new fee");
             }
             audit(bank);
         }
         return backup.toByteArray();
     }
 
+    private void deploy(HostProcesses hosts, HostClient client, String killed)
+            throws IOException, InterruptedException, ExecutionException {
+        print("Deploying a fee of %d cents, host by host", NEW_FEE_CENTS);
+        for (String address : hosts.addresses()) {
+            if (!address.equals(killed)) {
+                awaitCanStop(client, address);
+                hosts.stop(address, Ledger.TIMEOUT);
+            }
+            hosts.start(address, List.of("-D" + LedgerHost.FEE_PROPERTY + "=" + NEW_FEE_CENTS));
+            print("  %s starts with the new fee", address);
+        }
+    }
+
+    /** A remark would mean that a group has too few voters so far. */
+    private static void awaitCanStop(HostClient client, String address)
+            throws IOException, InterruptedException, ExecutionException {
+        Ledger.await(
+                "the other hosts did not catch up",
+                () -> client.members()
+                        .thenApply(members -> members.stream()
+                                .filter(member -> member.address().equals(address))
+                                .findAny()
+                                .orElseThrow())
+                        .thenCompose(member -> client.canStop(member.id()))
+                        .thenApply(check ->
+                                check.allowsRestart() && check.remarks().isEmpty()));
+    }
+
     private void restore(HostProcesses hosts, byte[] backup)
             throws IOException, InterruptedException, ExecutionException, StartException, StorageException {
-        print("Losing all hosts with their disks, and restoring that backup");
+        print("Losing all hosts with their disks, and restoring that backup on a new one");
         for (String address : hosts.addresses()) {
             hosts.kill(address);
             Folders.delete(hosts.directory(address));
@@ -98,46 +147,36 @@ public final class BankDemo implements Callable<Integer> {
         StoppedHost.restore(
                 hosts.directory(hosts.addresses().get(0)),
                 StoppedHost.Source.host(new ByteArrayInputStream(backup)).publishing());
-        try (HostClient client = start(hosts)) {
-            audit(bank(client, hosts));
+        try (HostClient client = start(hosts, hosts.addresses().subList(0, 1))) {
+            audit(awaitBank(client, hosts));
         }
     }
 
-    private static HostClient start(HostProcesses hosts) throws IOException, InterruptedException {
-        for (String address : hosts.addresses()) {
+    private static HostClient start(HostProcesses hosts, List<String> addresses) throws IOException {
+        for (String address : addresses) {
             hosts.start(address);
         }
-        HostClient client = HostClient.builder()
-                .addresses(hosts.addresses())
-                .requestTimeout(Bank.TIMEOUT)
+        return HostClient.builder()
+                .addresses(addresses)
+                .requestTimeout(Ledger.TIMEOUT)
                 .open();
-        boolean started = false;
-        try {
-            Bank.await(
-                    "the hosts did not start",
-                    () -> client.status()
-                            .thenApply(host -> !host.groups().isEmpty()
-                                    && host.groups().stream().allMatch(group -> group.leader() != 0))
-                            .exceptionally(notListening -> false)
-                            .join());
-            started = true;
-            return client;
-        } finally {
-            if (!started) {
-                client.close();
-            }
-        }
     }
 
-    private static Bank bank(HostClient client, HostProcesses hosts) {
-        return new Bank(
-                client, BankHost.statement(hosts.directory(hosts.addresses().get(0))));
+    private static Ledger awaitBank(HostClient client, HostProcesses hosts)
+            throws IOException, InterruptedException, ExecutionException {
+        Ledger.await(
+                "the hosts did not start",
+                () -> client.status()
+                        .thenApply(host -> !host.groups().isEmpty()
+                                && host.groups().stream().allMatch(group -> group.leader() != 0)));
+        return new Ledger(
+                client, LedgerHost.statement(hosts.directory(hosts.addresses().get(0))));
     }
 
-    private void audit(Bank bank) throws IOException, InterruptedException, ExecutionException {
+    private void audit(Ledger bank) throws IOException, InterruptedException, ExecutionException {
         print(
                 "  the bank has exactly %,d cents, and all %,d bookings have arrived: ok",
-                Bank.TOTAL_CENTS, bank.audit());
+                Ledger.TOTAL_CENTS, bank.audit());
     }
 
     private void print(String format, Object... values) {

@@ -15,7 +15,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 
-/** One host of the bank. It publishes the bookings as lines of a file, and runs until its input ends. */
+/**
+ * One host of the bank. It publishes the bookings as lines of a file, and runs until its input ends.
+ *
+ * @deprecated the demo uses {@link dev.coracle.examples.ledger.LedgerHost}
+ */
+@Deprecated
 public final class BankHost {
     static final int SHARDS = 8;
 

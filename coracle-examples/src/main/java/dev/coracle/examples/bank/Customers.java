@@ -2,9 +2,6 @@ package dev.coracle.examples.bank;
 
 import dev.coracle.Shards;
 import dev.coracle.effects.Once;
-import dev.coracle.examples.bank.Accounts.Hold;
-import dev.coracle.examples.bank.Accounts.Request;
-import dev.coracle.examples.bank.Accounts.Transfer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,12 +13,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/** Sends transfers and holds until it is closed. Each request is sent twice, as by a browser that has lost its connection. */
+/**
+ * Sends transfers and holds until it is closed. Each request is sent twice, as by a browser that has lost its connection.
+ *
+ * @deprecated the demo uses {@link dev.coracle.examples.ledger.Payers}
+ */
+@Deprecated
 public final class Customers implements AutoCloseable {
     static final List<String> NAMES =
             IntStream.range(0, 40).mapToObj(i -> "customer-" + i).toList();
 
-    private final Shards<Request, Long> bank;
+    private final Shards<Accounts.Request, Long> bank;
     private final int inFlight;
     private final Semaphore room;
     private final Semaphore answered = new Semaphore(0);
@@ -29,7 +31,7 @@ public final class Customers implements AutoCloseable {
     private final CompletableFuture<Void> sending;
     private volatile boolean closed;
 
-    Customers(Shards<Request, Long> bank, int inFlight) {
+    Customers(Shards<Accounts.Request, Long> bank, int inFlight) {
         this.inFlight = inFlight;
         room = new Semaphore(inFlight);
         this.bank = bank;
@@ -42,9 +44,9 @@ public final class Customers implements AutoCloseable {
             String from = NAMES.get(random.nextInt(NAMES.size()));
             String to = random.nextInt(20) == 0 ? "nobody" : NAMES.get(random.nextInt(NAMES.size()));
             long cents = random.nextLong(1, 500);
-            Request request = random.nextInt(5) == 0
-                    ? new Hold(from, cents, Duration.ofSeconds(1))
-                    : new Transfer(from, to, cents);
+            Accounts.Request request = random.nextInt(5) == 0
+                    ? new Accounts.Hold(from, cents, Duration.ofSeconds(1))
+                    : new Accounts.Transfer(from, to, cents);
             Once key = Once.key(UUID.randomUUID().toString());
             room.acquireUninterruptibly();
             var unused = bank.of(from)

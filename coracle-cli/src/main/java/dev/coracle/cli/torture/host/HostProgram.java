@@ -4,15 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.coracle.Consistency;
 import dev.coracle.GroupType;
 import dev.coracle.PlacementStatus;
-import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
+import dev.coracle.entities.Entities;
 import dev.coracle.examples.bank.BankHost;
 import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.ledger.LedgerHost;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
@@ -20,9 +21,10 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 
 /**
  * The process of a tortured host. It takes a memstore's arguments, and serves the part of a memstore's web API that torture
@@ -45,35 +47,56 @@ public final class HostProgram {
     private static final int SEGMENT_BYTES = 256 << 10;
 
     private final RaftHost host;
-    private final GroupType<Shard.Request, String, Shard> type;
-    private final List<String> founders;
-    private final ShardedMap map;
 
-    private HostProgram(RaftHost host, GroupType<Shard.Request, String, Shard> type, List<String> founders) {
+    private final List<String> founders;
+    private final ServedMap map;
+
+    private HostProgram(RaftHost host, ServedMap map, List<String> founders) {
         this.host = host;
-        this.type = type;
+        this.map = map;
         this.founders = founders;
-        map = new ShardedMap(host.shards(ShardedMap.NAME, type));
     }
 
     /** Runs a host until it stops or the thread is interrupted, and returns why it has stopped or did not start. */
-    public static String run(List<String> arguments, boolean isOnDisk) throws IOException, InterruptedException {
+    public static String run(List<String> arguments, boolean isOnDisk, boolean hasEntities)
+            throws IOException, InterruptedException {
         List<String> founders = List.of(option(arguments, FOUNDERS).split(",", -1));
         GroupType<Shard.Request, String, Shard> type = ShardedMap.type(isOnDisk);
         int replicas = Integer.parseInt(option(arguments, REPLICAS));
-        try (RaftHost host = BankHost.declare(RaftHost.builder(), Path.of(option(arguments, STATEMENT)))
-                .raftAddress(option(arguments, "--raft-addr"))
+        Path statement = Path.of(option(arguments, STATEMENT));
+        RaftHostBuilder builder = hasEntities
+                ? withEntities(statement)
+                : withMachines(replicas == 0 ? type : type.replicas(replicas), statement);
+        try (RaftHost host = builder.raftAddress(option(arguments, "--raft-addr"))
                 .dataDirectory(Path.of(option(arguments, "--data-dir")))
                 .founders(founders.toArray(String[]::new))
                 .segmentBytes(SEGMENT_BYTES)
                 .storageObserver(new Events(Path.of(option(arguments, EVENTS))))
-                .shards(ShardedMap.NAME, replicas == 0 ? type : type.replicas(replicas), ShardedMap.SHARDS)
                 .start()) {
-            new HostProgram(host, type, founders).serve(HostPort.parse(option(arguments, "--web-server"), "address"));
+            ServedMap map = hasEntities
+                    ? new EntityMap(Entities.of(host, EntityMap.TYPE))
+                    : new MachineMap(host, type, new ShardedMap(host.shards(ShardedMap.NAME, type)));
+            new HostProgram(host, map, founders).serve(HostPort.parse(option(arguments, "--web-server"), "address"));
             return host.stopped().get().text();
         } catch (StartException | StorageException | ExecutionException e) {
             return String.valueOf(e.getMessage());
         }
+    }
+
+    @SuppressWarnings("deprecation") // Only this bank uses the timers and keys of state machines.
+    private static RaftHostBuilder withMachines(GroupType<?, ?, ?> map, Path statement) {
+        return BankHost.declare(RaftHost.builder(), statement).shards(ShardedMap.NAME, map, ShardedMap.SHARDS);
+    }
+
+    /** Each process has its own fee, as during a deployment. A host that was away for a few seconds needs snapshots. */
+    private static RaftHostBuilder withEntities(Path statement) {
+        System.setProperty(
+                LedgerHost.FEE_PROPERTY,
+                String.valueOf(ThreadLocalRandom.current().nextInt(1, 10)));
+        UnaryOperator<GroupType<?, ?, ?>> settings =
+                type -> type.snapshotEntries(150).catchUpEntries(20);
+        return LedgerHost.declare(RaftHost.builder(), settings, statement)
+                .shards(ShardedMap.NAME, settings.apply(EntityMap.TYPE.groupType()), EntityMap.SHARDS);
     }
 
     private static String option(List<String> arguments, String name) {
@@ -108,27 +131,12 @@ public final class HostProgram {
         return switch (path[1]) {
             case "store" -> {
                 long key = Long.parseLong(path[2]);
-                yield isStale ? readStale(map.groupOf(key), path[2]) : map.send(key, path.length > 3 ? path[3] : null);
+                yield isStale ? map.readStale(key) : map.send(key, path.length > 3 ? path[3] : null);
             }
             case "leader" -> leader();
             case "digest" -> digest();
             default -> new Answer(200, host.status().toString());
         };
-    }
-
-    /** The answer names the replica, since one that moves here starts empty, and may have less than its predecessor. */
-    private Answer readStale(String group, String key) {
-        Raft<Shard.Request, String, Shard> replica = host.replica(group, type).orElse(null);
-        if (replica == null) {
-            return new Answer(409, "no replica of " + group + " runs here");
-        }
-        Answer answer = ShardedMap.await(replica.read(Consistency.STALE, shard -> shard.value(key)));
-        return new Answer(answer.status(), answer.text() + BY_REPLICA + replica.id());
-    }
-
-    private Raft<Shard.Request, String, Shard> replica(String group) {
-        return host.replica(group, type)
-                .orElseThrow(() -> new IllegalStateException("the replica of " + group + " does not run"));
     }
 
     /** This host's place among the founders, from 1, if it leads the root group. Its id changes when it is replaced. */
@@ -139,7 +147,7 @@ public final class HostProgram {
     }
 
     /**
-     * A hash of each shard of the map, read linearizably: from this host's replica, unless replicas move. It fails unless this host is ready, and each group
+     * The hashes of the map. It fails unless this host is ready, and each group
      * has all its voters, and no others than the present hosts.
      */
     private Answer digest() {
@@ -154,8 +162,7 @@ public final class HostProgram {
                 || places.groups().stream().noneMatch(group -> isShard(group.name()))) {
             return new Answer(503, places.toString());
         }
-        List<String> hashes = new ArrayList<>();
-        int count = 0;
+
         for (PlacementStatus.Group group : places.groups()) {
             boolean isWhole = group.replicas() > 0
                     ? hosts.containsAll(group.hosts()) && group.hosts().size() >= group.replicas()
@@ -163,14 +170,14 @@ public final class HostProgram {
             if (!isWhole) {
                 return new Answer(503, "the hosts are " + hosts + ", and " + group);
             }
-            if (isShard(group.name())) {
-                CompletableFuture<String> digest = group.replicas() > 0
-                        ? host.client(group.name(), type).query(new Shard.Summary())
-                        : replica(group.name()).read(Shard::summary);
-                String[] parts = digest.join().split(" ", -1);
-                count += Integer.parseInt(parts[0]);
-                hashes.add(parts[1]);
-            }
+        }
+        List<String> hashes = new ArrayList<>();
+        int count = 0;
+        for (String summary : map.summaries(
+                places.groups().stream().filter(group -> isShard(group.name())).toList())) {
+            String[] parts = summary.split(" ", -1);
+            count += Integer.parseInt(parts[0]);
+            hashes.add(parts[1]);
         }
         return new Answer(200, "{\"entries\": " + count + ", \"shards\": \"" + String.join(" ", hashes) + "\"}");
     }

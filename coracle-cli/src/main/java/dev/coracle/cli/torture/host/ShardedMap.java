@@ -18,7 +18,7 @@ public final class ShardedMap {
     static final String NAME = "map";
 
     /** With it, about 100 writes fill a segment of the shared log, which then begins a round of housekeeping. */
-    private static final String PADDING = "x".repeat(2_048);
+    static final String PADDING = "x".repeat(2_048);
 
     private final Shards<Shard.Request, String> shards;
 

@@ -1,0 +1,45 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.HostClient;
+import dev.coracle.examples.bank.Bank;
+import dev.coracle.examples.bank.Customers;
+import dev.coracle.examples.ledger.Ledger;
+import dev.coracle.examples.ledger.Payers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+
+/** A bank whose accounts are open, and whose customers send requests. */
+record BankLoad(Runnable stop, BankLoad.Audit audit) {
+    private static final int IN_FLIGHT = 2;
+
+    interface Audit {
+        /** Ends the load, checks the money and the events, and returns the number of bookings. */
+        long run() throws IOException, InterruptedException, ExecutionException;
+    }
+
+    @SuppressWarnings("deprecation") // Only this bank uses the timers and keys of state machines.
+    static BankLoad ofMachines(Supplier<HostClient> clients, Path statement)
+            throws InterruptedException, ExecutionException {
+        Bank bank = new Bank(clients.get(), statement);
+        bank.open();
+        Customers customers = bank.serve(IN_FLIGHT);
+        return new BankLoad(customers::stop, () -> {
+            customers.close();
+            return new Bank(clients.get(), statement).audit();
+        });
+    }
+
+    static BankLoad ofEntities(HostClient client, Path statement) throws InterruptedException, ExecutionException {
+        Ledger bank = new Ledger(client, statement);
+        bank.open();
+        Payers payers = bank.serve(2 * IN_FLIGHT);
+        payers.setPause(Duration.ofMillis(10));
+        return new BankLoad(payers::stop, () -> {
+            payers.finish();
+            return bank.audit();
+        });
+    }
+}

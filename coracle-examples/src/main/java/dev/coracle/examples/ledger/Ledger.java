@@ -1,0 +1,133 @@
+package dev.coracle.examples.ledger;
+
+import dev.coracle.HostClient;
+import dev.coracle.RaftException;
+import dev.coracle.effects.Once;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.Page;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The bank from outside of its hosts: it opens the accounts, starts payers, and counts the money. */
+public final class Ledger {
+    /** How long the hosts may take for anything. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** The money of all accounts together. */
+    public static final long TOTAL_CENTS = Audit.OPENING_CENTS * Audit.CUSTOMERS.size();
+
+    private static final int POLL_MILLIS = 100;
+    /** Shards are asked one by one, and can miss work that moves between them: a message leaves and runs, then its refund, and the event leaves. */
+    private static final int QUIET_ROUNDS = 5;
+
+    private final HostClient client;
+    private final Entities<Account> accounts;
+    private final EntityAdmin admin;
+    private final Statement statement;
+    private final Audit audit = new Audit();
+
+    /** Takes the file to which the hosts publish the bookings. */
+    public Ledger(HostClient client, Path statement) {
+        this.client = client;
+        this.statement = new Statement(statement);
+        accounts = Entities.of(client, Account.TYPE);
+        admin = EntityAdmin.of(client, Account.TYPE.name());
+    }
+
+    /** Opens all accounts. */
+    public void open() throws InterruptedException, ExecutionException {
+        CompletableFuture.allOf(Stream.concat(
+                                Stream.of(open(Account.FEES, 0)),
+                                Audit.CUSTOMERS.stream().map(name -> open(name, Audit.OPENING_CENTS)))
+                        .toArray(CompletableFuture<?>[]::new))
+                .get();
+    }
+
+    private CompletableFuture<Void> open(String name, long cents) {
+        Account.Open open = new Account.Open(cents);
+        return accounts.of(name).call(open, Once.key("open")).thenAccept(booking -> audit.onConfirmed(open, booking));
+    }
+
+    /** Starts so many payers, once this ledger has opened the accounts. */
+    public Payers serve(int count) {
+        return new Payers(accounts, audit, count);
+    }
+
+    /** How many of their transfers have cost each fee. */
+    public Map<Long, Long> transfersByFee() {
+        return audit.transfersByFee();
+    }
+
+    /** Sends a hold without a duration, whose rule throws after it has taken the money. Returns what the caller is told. */
+    @SuppressWarnings("NullAway") // As from a web request that lacks a field.
+    public String sendBrokenHold() throws IOException, InterruptedException, ExecutionException {
+        try {
+            accounts.of(Audit.CUSTOMERS.get(0))
+                    .call(new Account.Hold(1, null), Once.key("broken"))
+                    .get();
+        } catch (ExecutionException e) {
+            RaftException failure = RaftException.of(e);
+            if (failure.kind() != RaftException.Kind.APPLICATION) {
+                throw e;
+            }
+            return String.valueOf(failure.getMessage());
+        }
+        throw new IOException("FAILED: a hold without a duration has succeeded");
+    }
+
+    /**
+     * Waits until no money is on its way, and checks its sum and the published bookings. If this ledger has opened the accounts, each must
+     * also be what the payers' answers add up to.
+     *
+     * @return the number of bookings
+     * @throws IOException if anything is missing or doubled
+     */
+    public long audit() throws IOException, InterruptedException, ExecutionException {
+        for (int i = 0; i < QUIET_ROUNDS * LedgerHost.SHARDS; i++) {
+            String shard = Account.TYPE.name() + "/" + i % LedgerHost.SHARDS;
+            await(shard + " did not finish its timers, messages and events", () -> isQuiet(shard));
+        }
+        return audit.check(
+                accounts.list("", Page.MAX_LIMIT).get().entries().stream()
+                        .collect(Collectors.toMap(Page.Entry::key, Page.Entry::value)),
+                statement.read());
+    }
+
+    private CompletableFuture<Boolean> isQuiet(String shard) {
+        return client.effects(shard)
+                .status()
+                .thenCompose(status -> status.parked() > 0
+                        ? endLongPauses().thenApply(done -> false)
+                        : CompletableFuture.completedFuture(
+                                status.backlogs().isEmpty() && status.timers() == 0 && status.waitingMessages() == 0));
+    }
+
+    /** Two failovers in a row can park a sound timer or message for a minute. */
+    private CompletableFuture<Void> endLongPauses() {
+        return admin.parked("", Page.MAX_LIMIT)
+                .thenCompose(page -> CompletableFuture.allOf(page.values().stream()
+                        .filter(work -> work.endedLeaders() > 1)
+                        .map(work -> admin.repeat(work.id()))
+                        .toArray(CompletableFuture<?>[]::new)));
+    }
+
+    /** Asks the hosts until they say yes. A failure counts as no. */
+    public static void await(String otherwise, Supplier<CompletableFuture<Boolean>> question)
+            throws IOException, InterruptedException, ExecutionException {
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+        while (!question.get().exceptionally(failure -> false).get()) {
+            if (System.nanoTime() - deadlineNanos > 0) {
+                throw new IOException(otherwise + " within " + TIMEOUT.toSeconds() + " s");
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+}

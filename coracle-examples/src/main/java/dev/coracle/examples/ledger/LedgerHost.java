@@ -1,0 +1,50 @@
+package dev.coracle.examples.ledger;
+
+import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StartException;
+import dev.coracle.effects.Publisher;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.function.UnaryOperator;
+
+/** One host of the bank. It runs until its input ends. */
+public final class LedgerHost {
+    /** The system property with the fee of a transfer in cents. It stands for a release with another rule. */
+    public static final String FEE_PROPERTY = "bank.fee";
+
+    /** The number of shards. */
+    public static final int SHARDS = 3;
+
+    private LedgerHost() {}
+
+    /** The file of the bookings, beside the hosts' directories. */
+    public static Path statement(Path dataDirectory) {
+        return dataDirectory.resolveSibling("bookings.txt");
+    }
+
+    /** Adds the accounts to a host, with further settings of their shards, and a publisher that appends the bookings to a file. */
+    public static RaftHostBuilder declare(
+            RaftHostBuilder host, UnaryOperator<GroupType<?, ?, ?>> settings, Path statement) {
+        return host.shards(Account.TYPE.name(), settings.apply(Account.TYPE.groupType()), SHARDS)
+                .publisher(Account.BOOKED, Publisher.blocking(new Statement(statement)::append));
+    }
+
+    /** Takes the data directory, this host's address, and the addresses of all three. */
+    public static void main(String[] arguments) throws StartException, StorageException, IOException {
+        Path directory = Path.of(arguments[0]);
+        RaftHostBuilder builder = RaftHost.builder()
+                .dataDirectory(directory)
+                .raftAddress(arguments[1])
+                .founders(Arrays.copyOfRange(arguments, 2, arguments.length));
+        RaftHost host =
+                declare(builder, UnaryOperator.identity(), statement(directory)).start();
+        try (host) {
+            System.in.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+}
