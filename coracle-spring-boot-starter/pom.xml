@@ -22,6 +22,7 @@
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId><optional>true</optional></dependency>
     <!-- Used where the application has Micrometer, in the version that it has. -->
     <dependency>
       <groupId>dev.coracle</groupId>
@@ -57,6 +58,7 @@
     </dependency>
     <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><version>6.1.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>3.54.1.0</version><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
@@ -75,6 +77,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- RocksDB and SQLite are native code. -->
+          <argLine>--enable-native-access=ALL-UNNAMED ${coracle.test.jvm} ${coracle.test.jvm.options}</argLine>
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
           </classpathDependencyExcludes>

@@ -62,6 +62,7 @@ public interface Entities<S> {
      * while it has a {@link Page#next}.
      *
      * @param after the key after which to begin; empty for the first page
+     * @throws InvalidKeyException if no entity can have that key
      */
     CompletableFuture<Page<String, S>> list(String after, int limit);
 

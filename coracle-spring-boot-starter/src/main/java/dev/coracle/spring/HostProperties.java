@@ -11,10 +11,11 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 /**
  * The settings that only a host has.
  *
- * @param enabled Whether the state machine, the GroupType beans and the store run as groups of one host, on one port and in one
+ * @param enabled Whether the state machine, the EntityType and GroupType beans and the store run as groups of one host, on one port and in one
  *     data directory.
  * @param shards Numbers of shards, by the names of GroupType beans' types. A type without a number runs as one group. The cluster
  *     records the numbers, so they cannot be changed.
+ * @param entityShards Numbers of shards, by the names of EntityType beans' types. The cluster records them, so they cannot be changed.
  * @param zone The failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
  * @param leaderZone The zone whose replicas should lead those groups.
  * @param createdTypes Names of GroupType beans' types whose groups are created at run time. No group is declared for them.
@@ -24,6 +25,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 record HostProperties(
         @DefaultValue("false") boolean enabled,
         @Nullable Map<String, Integer> shards,
+        @Nullable Map<String, Integer> entityShards,
         @Nullable String zone,
         @Nullable String leaderZone,
         @Nullable List<String> createdTypes,
@@ -35,6 +37,7 @@ record HostProperties(
                         .map(name -> ConfigurationPropertyName.of(PREFIX + name))
                         .anyMatch(property::equals)
                 || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property)
+                || ConfigurationPropertyName.of(EntityGroups.PROPERTY).isAncestorOf(property)
                 || ConfigurationPropertyName.of(PREFIX + ".created-types").isAncestorOf(property);
     }
 }

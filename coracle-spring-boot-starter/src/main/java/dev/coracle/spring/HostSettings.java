@@ -92,16 +92,7 @@ final class HostSettings {
         }
         Map<String, Integer> shards = Objects.requireNonNullElse(given.shards(), Map.of());
         List<String> names = types.stream().map(GroupType::name).toList();
-        shards.forEach((name, count) -> {
-            String property = HostProperties.PREFIX + ".shards." + name + ": " + count;
-            if (!names.contains(name)) {
-                throw new IllegalArgumentException(
-                        property + " must name the type of a GroupType bean, which is one of " + names);
-            }
-            if (count < 1) {
-                throw new IllegalArgumentException(property + " must be at least 1");
-            }
-        });
+        checkShards(HostProperties.PREFIX + ".shards", shards, "a GroupType", names);
         List<String> created = Objects.requireNonNullElse(given.createdTypes(), List.of());
         for (String name : created) {
             if (!names.contains(name) || shards.containsKey(name)) {
@@ -119,6 +110,19 @@ final class HostSettings {
                 builder.shards(type.name(), type, count);
             }
         }
+    }
+
+    static void checkShards(String prefix, Map<String, Integer> shards, String kindOfBean, List<String> names) {
+        shards.forEach((name, count) -> {
+            String property = prefix + "." + name + ": " + count;
+            if (!names.contains(name)) {
+                throw new IllegalArgumentException(
+                        property + " must name the type of " + kindOfBean + " bean, which is one of " + names);
+            }
+            if (count < 1) {
+                throw new IllegalArgumentException(property + " must be at least 1");
+            }
+        });
     }
 
     /** Returns the type with the settings for snapshots. */

@@ -28,7 +28,7 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
  */
 @ControllerAdvice
 @Order(Ordered.LOWEST_PRECEDENCE)
-final class RaftExceptionAdvice {
+class RaftExceptionAdvice {
     /** An election takes a second or two with the default settings. */
     private static final String RETRY_AFTER_SECONDS = "1";
 
@@ -55,11 +55,7 @@ final class RaftExceptionAdvice {
         if (RaftException.of(thrown) != failure) {
             throw thrown;
         }
-        ProblemDetail problem = problemOf(failure);
-        if ((isBrokenQuery(failure) || !(failure.getCause() instanceof CommandRefusedException))
-                && isTimeToLog(failure.kind())) {
-            LogFactory.getLog(RaftExceptionAdvice.class).warn("a request has failed: " + failure.getMessage());
-        }
+        ProblemDetail problem = report(failure);
         problem.setProperty("kind", failure.kind());
         problem.setProperty("certainty", failure.certainty());
         // Named here, or else a browser, which accepts no JSON, would get another status.
@@ -74,12 +70,30 @@ final class RaftExceptionAdvice {
     /** Answers a key that the caller has sent and that breaks the rules, unless the application has wrapped that failure. */
     @ExceptionHandler(Once.InvalidKeyException.class)
     ResponseEntity<ProblemDetail> answerKey(Exception thrown, Once.InvalidKeyException failure) throws Exception {
+        return unlessWrapped(thrown, failure, badRequest(failure));
+    }
+
+    static ProblemDetail badRequest(IllegalArgumentException failure) {
+        return ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, failure.getMessage());
+    }
+
+    static ResponseEntity<ProblemDetail> unlessWrapped(Exception thrown, Exception failure, ProblemDetail problem)
+            throws Exception {
         if (!failure.equals(RaftException.of(thrown).getCause())) {
             throw thrown;
         }
-        return ResponseEntity.badRequest()
+        return ResponseEntity.status(problem.getStatus())
                 .contentType(MediaType.APPLICATION_PROBLEM_JSON)
-                .body(ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, failure.getMessage()));
+                .body(problem);
+    }
+
+    /** Logs what is for operators, and returns what is for the caller. */
+    ProblemDetail report(RaftException failure) {
+        if ((isBrokenQuery(failure) || !(failure.getCause() instanceof CommandRefusedException))
+                && isTimeToLog(failure.kind())) {
+            LogFactory.getLog(RaftExceptionAdvice.class).warn("a request has failed: " + failure.getMessage());
+        }
+        return problemOf(failure);
     }
 
     private static ProblemDetail problemOf(RaftException failure) {

@@ -34,7 +34,7 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * With {@code coracle.host.enabled}, starts a {@link RaftHost} whose groups are the application's {@link StateMachine}, its
- * {@link GroupType} beans and the store. The host starts before the beans that use it, and stops after them.
+ * {@code EntityType} and {@link GroupType} beans and the store. The host starts before the beans that use it, and stops after them.
  */
 @AutoConfiguration(before = {RaftAutoConfiguration.class, StoreAutoConfiguration.class})
 @Conditional(RaftHostAutoConfiguration.Requested.class)
@@ -69,6 +69,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<MachineGroup> machine,
             ObjectProvider<ListenerBeans> listeners,
             ObjectProvider<GroupType<?, ?, ?>> types,
+            ObjectProvider<EntityGroups> entities,
             ObjectProvider<StoreGroup> store,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
@@ -78,11 +79,8 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<HostObserver> metrics,
             ObjectProvider<RaftHostCustomizer> customizers) {
         try {
-            PropertyCheck.run(
-                    Group.APPLICATION,
-                    properties,
-                    environment,
-                    customizers.stream().findAny().isPresent());
+            boolean isCustomized = customizers.stream().findAny().isPresent();
+            PropertyCheck.run(Group.APPLICATION, properties, environment, isCustomized);
             RaftHostBuilder builder = RaftHost.builder();
             HostSettings.applyTo(builder, properties);
             Tls.secure(builder, properties, bundles::getObject);
@@ -93,6 +91,7 @@ public class RaftHostAutoConfiguration {
             machine.ifAvailable(group -> builder.group(
                     MachineGroup.NAME, group.type(listeners.getObject().forMember())));
             store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));
+            EntityGroups.of(entities).declare(builder, hostProperties, isCustomized);
             HostSettings.declare(builder, types.orderedStream().toList(), hostProperties);
             RaftProperties.set(properties.dataDirectory(), builder::dataDirectory);
             customizers.orderedStream().forEach(customizer -> customizer.customize(builder));

@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import dev.coracle.ClusterKind;
+import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
@@ -231,6 +232,15 @@ record RaftProperties(
         } catch (IllegalArgumentException e) {
             throw group.renamed(e);
         }
+    }
+
+    /** The same for a client of hosts, whose errors name the builder's methods. */
+    void applyTo(HostClient.Builder builder) {
+        builder.addresses(clientAddresses());
+        set(repeatLostQueries(), builder::repeatLostQueries);
+        set(clusterName, builder::clusterName);
+        set(requestTimeout, builder::requestTimeout);
+        set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
     }
 
     static ClusterKind kind(String name, Group group) {

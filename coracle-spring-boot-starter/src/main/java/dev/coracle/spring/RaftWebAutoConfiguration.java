@@ -6,9 +6,11 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 
@@ -37,10 +39,26 @@ class RaftWebAutoConfiguration {
 
         @ConditionalOnBean(type = StoreRequested.STORE_CLASS)
         static final class HasStore {}
+
+        @ConditionalOnBean(type = EntityGroups.TYPE_CLASS)
+        static final class HasEntityType {}
+
+        @ConditionalOnBean(type = "dev.coracle.entities.Entities")
+        static final class HasEntities {}
     }
 
     @Bean
+    @ConditionalOnMissingClass(EntityGroups.TYPE_CLASS)
     RaftExceptionAdvice coracleExceptionAdvice() {
         return new RaftExceptionAdvice();
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = EntityGroups.TYPE_CLASS)
+    static class WithEntities {
+        @Bean
+        EntityExceptionAdvice coracleExceptionAdvice() {
+            return new EntityExceptionAdvice();
+        }
     }
 }

@@ -19,7 +19,7 @@ record StartedParts(boolean member, boolean host, boolean machine, boolean clien
                 member,
                 has(beans, RaftHostAutoConfiguration.class),
                 member || has(beans, MachineGroup.class),
-                has(beans, RaftClientAutoConfiguration.class),
+                has(beans, RaftClientAutoConfiguration.class) || beans.containsBeanDefinition("coracleHostClient"),
                 has(beans, StoreProperties.Shared.class));
     }
 

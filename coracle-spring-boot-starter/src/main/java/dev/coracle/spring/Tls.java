@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.HostClient;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHostBuilder;
@@ -31,6 +32,13 @@ final class Tls {
             TlsManagers tls = of(Group.APPLICATION, name, bundles.get());
             host.tls(tls.server(), tls.channel());
         });
+    }
+
+    /** The same for a client of hosts. */
+    static void secure(HostClient.Builder client, RaftProperties properties, Supplier<SslBundles> bundles) {
+        RaftProperties.set(
+                properties.sslBundle(),
+                name -> client.tls(of(Group.APPLICATION, name, bundles.get()).channel()));
     }
 
     /** The same for a client. */

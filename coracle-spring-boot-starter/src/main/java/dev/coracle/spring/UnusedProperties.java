@@ -77,6 +77,12 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
     private String ofTypes(String setting) {
         boolean isRefusedTime =
                 setting.equals("keepKeys") && HostSettings.keepKeysOfTypes(beans.getBean(RaftProperties.class)) == null;
+        List<String> entities =
+                EntityGroups.of(beans.getBeanProvider(EntityGroups.class)).names();
+        if (setting.equals("keepKeys") && !entities.isEmpty()) {
+            return " on the entities " + entities + "; use EntityType.keepKeys"
+                    + (isRefusedTime ? ". Other types take only a time from 10m to 365d from it" : "");
+        }
         if (!OF_MACHINE.contains(setting) && !isRefusedTime) {
             return "";
         }

@@ -57,6 +57,7 @@ class UnusedSettingsTest {
 
     private static final List<String> OTHER_VALUES = List.of(
             "host.shards.missing=2",
+            "host.entity-shards.missing=2",
             "host.zone=?",
             "host.leader-zone=?",
             "host.created-types=missing",

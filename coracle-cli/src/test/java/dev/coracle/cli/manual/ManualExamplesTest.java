@@ -18,18 +18,28 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The Java blocks of the manual compile, by the rules of {@link Examples}. {@code -Dpage=locks} selects one page. */
 class ManualExamplesTest {
     /** The pages whose first block of text is the output of a program, with its class. */
     private static final Map<String, String> PROGRAMS = Map.of(
-            "docs/guide/codecs.md", "Commands",
-            "docs/guide/disk-state.md", "Table",
-            "docs/guide/remote-clients.md", "Visitor",
-            "docs/guide/requests.md", "Orders",
-            "docs/guide/sessions.md", "Deliveries",
-            "docs/guide/state-machines.md", "Warehouse",
-            "docs/guide/threads.md", "Unloading");
+            "docs/guide/codecs.md",
+            "Commands",
+            "docs/guide/disk-state.md",
+            "Table",
+            "docs/guide/entities.md",
+            "Shop",
+            "docs/guide/remote-clients.md",
+            "Visitor",
+            "docs/guide/requests.md",
+            "Orders",
+            "docs/guide/sessions.md",
+            "Deliveries",
+            "docs/guide/state-machines.md",
+            "Warehouse",
+            "docs/guide/threads.md",
+            "Unloading");
 
     @TempDir
     Path folder;
@@ -51,6 +61,21 @@ class ManualExamplesTest {
                         () -> assertThat(run(page).lines())
                                 .containsSubsequence(
                                         page.blocks("text").get(0).code().split("\n"))));
+    }
+
+    @Test
+    @Tag("slow")
+    void theUnitTestsOfEntitiesPass() throws Exception {
+        Page page = Page.read("docs/guide/entities-testing.md");
+        Examples.compile(List.of(page), folder);
+        try (var loader = new URLClassLoader(
+                new URL[] {folder.toUri().toURL()}, getClass().getClassLoader())) {
+            Class<?> tests = loader.loadClass(Examples.packageOf(page) + ".OrderTest");
+            assertThat(tests.getDeclaredMethods())
+                    .filteredOn(method -> method.isAnnotationPresent(Test.class))
+                    .isNotEmpty()
+                    .allSatisfy(method -> ReflectionSupport.invokeMethod(method, ReflectionSupport.newInstance(tests)));
+        }
     }
 
     private Page withOwnPortAndDirectory(Page page) {

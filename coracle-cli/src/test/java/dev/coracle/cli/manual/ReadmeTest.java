@@ -36,9 +36,9 @@ class ReadmeTest {
 
     @Test
     @Tag("slow")
-    void theShardsCountAndEnd(@TempDir Path folder) throws Exception {
+    void theEntitiesBookAndEnd(@TempDir Path folder) throws Exception {
         Page page = new Page(readme.name(), readme.text().replace("127.0.0.1:60061", "127.0.0.1:0"));
-        try (Program program = new Program(page, "Carts", folder)) {
+        try (Program program = new Program(page, "Bank", folder)) {
             Process process = program.start("").process();
             program.await("42", lines -> lines.contains("42"));
             assertThat(process.waitFor()).isZero();

@@ -303,6 +303,13 @@ class ReferenceTest {
             one result that a session keeps | internal.state.Sessions                      | MAX_RESULT_BYTES
             open requests of clients        | transport.grpc.internal.local.GrpcSettings   | DEFAULT_MAX_CALLS
             spare threads                   | internal.world.CallbackPool                  | MAX_SPARE_THREADS
+            the key of an entity            | entities.internal.format.Texts               | MAX_KEY_BYTES
+            what one command writes         | entities.internal.format.Batch               | MAX_COMMAND_BYTES
+            a call or a query               | entities.internal.format.Batch               | MAX_BYTES
+            a result, or a range            | entities.internal.rule.RuleRunner            | MAX_READ_BYTES
+            a message with its refund       | entities.internal.format.Letter              | MAX_BYTES
+            entries of a page               | entities.Page                                | MAX_LIMIT
+            the message of a refusal        | entities.internal.format.Texts               | MAX_REASON_CHARS
             backups that one member sends   | internal.backup.BackupSender                 | MAX_SESSIONS
             """)
     void aLimitIsThatOfTheCode(String what, String type, String name) throws Exception {

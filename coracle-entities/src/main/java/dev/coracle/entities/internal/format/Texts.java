@@ -27,8 +27,12 @@ public final class Texts {
     }
 
     public static String entityKey(String key) {
+        return entityKey("key", key, 1);
+    }
+
+    static String entityKey(String field, String key, int minBytes) {
         try {
-            checkKey("key", key, 1);
+            checkKey(field, key, minBytes);
             return key;
         } catch (IllegalArgumentException e) {
             throw new Entities.InvalidKeyException(String.valueOf(e.getMessage()));

@@ -1,0 +1,53 @@
+package dev.coracle.spring;
+
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.RaftHost;
+import dev.coracle.RequestObserver;
+import dev.coracle.entities.EntityType;
+import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.core.env.Environment;
+
+/** Runs the application's {@link EntityType} beans on its host, or else reaches them at {@code coracle.client.addresses}. */
+@AutoConfiguration(after = RaftHostAutoConfiguration.class)
+@ConditionalOnClass(name = EntityGroups.TYPE_CLASS)
+@ConditionalOnBean(type = EntityGroups.TYPE_CLASS)
+@EnableConfigurationProperties(RaftProperties.class)
+class EntitiesAutoConfiguration {
+    @Bean
+    static EntitiesBeans coracleEntitiesBeans(Environment environment) {
+        return new EntitiesBeans(environment);
+    }
+
+    @Bean
+    @ConditionalOnBean(RaftHostAutoConfiguration.class)
+    EntityGroups coracleEntityGroups(List<EntityType<?>> types) {
+        return new EntityGroups(
+                types.stream().<GroupType<?, ?, ?>>map(EntityType::groupType).toList());
+    }
+
+    @Bean
+    @Conditional(RaftClientAutoConfiguration.HasAddresses.class)
+    @ConditionalOnMissingBean({RaftHost.class, HostClient.class})
+    HostClient coracleHostClient(
+            RaftProperties properties, ObjectProvider<SslBundles> bundles, ObjectProvider<RequestObserver> observer) {
+        try {
+            HostClient.Builder builder = HostClient.builder();
+            properties.applyTo(builder);
+            Tls.secure(builder, properties, bundles::getObject);
+            observer.ifUnique(builder::requestObserver);
+            return builder.open();
+        } catch (IllegalArgumentException e) {
+            throw new MemberNotStartedException("the client of the entities", Group.APPLICATION.renamed(e));
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package dev.coracle.spring;
+
+import dev.coracle.RaftException;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Refusal;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ControllerAdvice;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+
+/**
+ * Also answers the refusals and invalid keys of entities. It replaces its superclass, since a second advice would need a higher
+ * precedence, and would then go before the application's.
+ */
+@ControllerAdvice
+final class EntityExceptionAdvice extends RaftExceptionAdvice {
+    @Override
+    ProblemDetail report(RaftException failure) {
+        return failure.getCause() instanceof Refusal refusal ? problemOf(refusal) : super.report(failure);
+    }
+
+    /** Answers a refusal that the controller has thrown, or a command's constructor. */
+    @ExceptionHandler(Refusal.class)
+    ResponseEntity<ProblemDetail> answerRefusal(Exception thrown, Refusal refusal) throws Exception {
+        return unlessWrapped(thrown, refusal, problemOf(refusal));
+    }
+
+    @ExceptionHandler(Entities.InvalidKeyException.class)
+    ResponseEntity<ProblemDetail> answerEntityKey(Exception thrown, Entities.InvalidKeyException failure)
+            throws Exception {
+        return unlessWrapped(thrown, failure, badRequest(failure));
+    }
+
+    private static ProblemDetail problemOf(Refusal refusal) {
+        int status = switch (refusal.code()) {
+            case Refusal.NOT_FOUND -> 404;
+            case Refusal.EXISTS, Refusal.KEY_REUSED -> 409;
+            default -> 422;
+        };
+        ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(status), refusal.getMessage());
+        problem.setProperty("code", refusal.code());
+        return problem;
+    }
+}

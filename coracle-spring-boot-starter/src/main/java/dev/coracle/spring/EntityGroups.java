@@ -1,0 +1,45 @@
+package dev.coracle.spring;
+
+import dev.coracle.GroupType;
+import dev.coracle.RaftHostBuilder;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.springframework.beans.factory.ObjectProvider;
+
+/** The group types of the {@code EntityType} beans, for classes that must load without the module {@code coracle-entities}. */
+record EntityGroups(List<GroupType<?, ?, ?>> types) {
+    static final String TYPE_CLASS = "dev.coracle.entities.EntityType";
+    static final String PROPERTY = HostProperties.PREFIX + ".entity-shards";
+
+    static EntityGroups of(ObjectProvider<EntityGroups> bean) {
+        return bean.getIfAvailable(() -> new EntityGroups(List.of()));
+    }
+
+    List<String> names() {
+        return types.stream().map(GroupType::name).toList();
+    }
+
+    /**
+     * Declares the shards. Their number has no default, since it can never be corrected.
+     *
+     * @param isCustomized whether the application may declare a type itself, with further settings
+     */
+    void declare(RaftHostBuilder builder, HostProperties given, boolean isCustomized) {
+        Map<String, Integer> shards = Objects.requireNonNullElse(given.entityShards(), Map.of());
+        HostSettings.checkShards(PROPERTY, shards, "an EntityType", names());
+        for (GroupType<?, ?, ?> type : types) {
+            Integer count = shards.get(type.name());
+            if (count != null) {
+                builder.shards(type.name(), type, count);
+            } else if (!isCustomized) {
+                throw lacksShards(type.name());
+            }
+        }
+    }
+
+    static IllegalArgumentException lacksShards(String type) {
+        return new IllegalArgumentException(PROPERTY + "." + type
+                + ": is missing; set it to the number of that type's shards, such as 16, which cannot change later");
+    }
+}
