@@ -1,7 +1,5 @@
 package dev.coracle.server;
 
-import static org.assertj.core.api.Assertions.fail;
-
 import dev.coracle.HostClient;
 import dev.coracle.RaftException;
 import dev.coracle.commands.OptionsFromEnvironment;
