@@ -69,6 +69,7 @@
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <picocli.version>4.7.7</picocli.version>

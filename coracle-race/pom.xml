@@ -17,6 +17,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
@@ -63,6 +64,7 @@
     <!-- ZooKeeper's server needs these two, and leaves them to whoever runs it. -->
     <dependency><groupId>io.dropwizard.metrics</groupId><artifactId>metrics-core</artifactId><version>4.1.12.1</version><scope>runtime</scope></dependency>
     <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.5</version><scope>runtime</scope></dependency>
+    <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${postgresql.version}</version><scope>runtime</scope></dependency>
     <!-- Nobody logs while it is measured. -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${slf4j.version}</version><scope>runtime</scope></dependency>
   </dependencies>

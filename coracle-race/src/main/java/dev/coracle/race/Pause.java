@@ -10,14 +10,14 @@ import java.util.List;
  * <p>A shell sends the signals, and continues the processes when its standard input ends. That also happens if the race is
  * killed: a process that stayed stopped would never notice it, and never end.
  */
-final class Pause {
+public final class Pause {
     private static final String SCRIPT =
             "trap '' INT HUP PIPE; kill -s STOP \"$@\"; echo; read line; kill -s CONT \"$@\"";
 
     private final Process shell;
 
     /** Stops the processes. */
-    Pause(List<Process> processes) throws IOException {
+    public Pause(List<Process> processes) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", SCRIPT, "race-pause"));
         processes.stream().filter(Process::isAlive).forEach(process -> command.add(String.valueOf(process.pid())));
         shell = new ProcessBuilder(command)
@@ -29,7 +29,7 @@ final class Pause {
     }
 
     /** Continues them. */
-    void end() throws IOException {
+    public void end() throws IOException {
         shell.getOutputStream().close();
         shell.onExit().join();
     }

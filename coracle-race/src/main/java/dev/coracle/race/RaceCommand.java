@@ -2,6 +2,7 @@ package dev.coracle.race;
 
 import dev.coracle.benchmarks.Machine;
 import dev.coracle.race.effects.EffectsRaceCommand;
+import dev.coracle.race.entities.EntitiesRaceCommand;
 import dev.coracle.race.groups.GroupsRaceCommand;
 import dev.coracle.race.store.StoreRaceCommand;
 import java.io.IOException;
@@ -18,7 +19,12 @@ import picocli.CommandLine.Spec;
 /** The command {@code race}. */
 @Command(
         name = "race",
-        subcommands = {StoreRaceCommand.class, GroupsRaceCommand.class, EffectsRaceCommand.class},
+        subcommands = {
+            StoreRaceCommand.class,
+            GroupsRaceCommand.class,
+            EffectsRaceCommand.class,
+            EntitiesRaceCommand.class
+        },
         description = {
             "Measures Coracle and other implementations of Raft under the same load on this machine.",
             "",
@@ -64,6 +70,8 @@ final class RaceCommand implements Callable<Integer> {
                         GroupsRaceCommand.Part.class, title -> Titles.parse(GroupsRaceCommand.Part.class, title))
                 .registerConverter(
                         EffectsRaceCommand.Part.class, title -> Titles.parse(EffectsRaceCommand.Part.class, title))
+                .registerConverter(
+                        EntitiesRaceCommand.Part.class, title -> Titles.parse(EntitiesRaceCommand.Part.class, title))
                 .registerConverter(AeronIdle.class, title -> Titles.parse(AeronIdle.class, title));
     }
 

@@ -3,6 +3,7 @@ package dev.coracle.race;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** The race's end of the pipes to a {@link Trial}: orders go in, and answers come out among whatever else it prints. */
 public final class TrialProcess {
     private static final int LAST_LINES = 12;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int POLL_MILLIS = 100;
 
     private final Process process;
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
@@ -73,6 +76,22 @@ public final class TrialProcess {
     @Nullable
     public String poll(long millis) throws InterruptedException {
         return answers.poll(millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Sends an order whose work takes {@code time}, and waits for its answer. */
+    public String ask(String order, Duration time) throws InterruptedException, TrialException {
+        tell(order);
+        long deadlineNanos = System.nanoTime() + time.plus(PATIENCE).toNanos();
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String answer = poll(POLL_MILLIS);
+            if (answer != null) {
+                return answer;
+            }
+            if (!process.isAlive()) {
+                throw new TrialException("a process " + failure());
+            }
+        }
+        throw new TrialException("a process did not answer in " + PATIENCE.toSeconds() + " s");
     }
 
     /** The status and the last words of a process that has ended, as the end of a sentence. */

@@ -31,7 +31,12 @@ final class SharedMemory {
 
     private static int users;
 
-    final LRUCache cache = new LRUCache(TOTAL_BYTES);
+    /**
+     * Has 8 parts: the write buffers are charged in pieces of 256 KiB, which would fill some of the default 64 completely. Indexes and
+     * filters have priority in a third of it, so that reads of many different rows do not displace them.
+     */
+    final LRUCache cache = new LRUCache(TOTAL_BYTES, 3, false, 1.0 / 3);
+
     final WriteBufferManager buffers = new WriteBufferManager(TOTAL_BYTES, cache);
     final BloomFilter filter = new BloomFilter();
 

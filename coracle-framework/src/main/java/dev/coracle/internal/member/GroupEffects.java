@@ -104,7 +104,8 @@ public final class GroupEffects implements AutoCloseable {
                 dispatcher,
                 new TimerFiring(state, closure, limits, pacer, proposals, worker),
                 version,
-                new DigestLogger(state, rules.detector()::loggedVersion, proposals, worker),
+                new DigestLogger(
+                        state, settings.deciding() != null, rules.detector()::loggedVersion, proposals, worker),
                 new KeyExpiry(state, proposals, worker),
                 proposals,
                 worker);

@@ -65,8 +65,7 @@ final class GrowthRace {
             // The start of three JVMs on the same processors is no part of the measurement.
             client.pauseMoves().join();
             startThree();
-            double emptyBytes =
-                    Double.parseDouble(Hosts.ask(processes.get(Node.COUNT), Figure.HEAP.name(), Duration.ZERO));
+            double emptyBytes = Double.parseDouble(processes.get(Node.COUNT).ask(Figure.HEAP.name(), Duration.ZERO));
             long started = sum(Figure.STARTED_REPLICAS);
             long beginNanos = System.nanoTime();
             client.resumeMoves().join();
@@ -125,7 +124,7 @@ final class GrowthRace {
     private long sum(Figure figure) throws InterruptedException, TrialException {
         long sum = 0;
         for (TrialProcess process : processes) {
-            sum += Long.parseLong(Hosts.ask(process, figure.name(), Duration.ZERO));
+            sum += Long.parseLong(process.ask(figure.name(), Duration.ZERO));
         }
         return sum;
     }

@@ -20,9 +20,6 @@ import java.util.LongSummaryStatistics;
 final class Hosts implements AutoCloseable {
     static final String SMALL_HEAP = "-Xmx256m";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final int POLL_MILLIS = 100;
-
     private final Trials trials;
     private final Site site;
     private final List<List<String>> commands = new ArrayList<>();
@@ -69,19 +66,19 @@ final class Hosts implements AutoCloseable {
 
     /** Waits until a process knows a leader of every group, other than the host {@code deadId}. */
     void awaitLeaders(int process, long deadId) throws InterruptedException, TrialException {
-        ask(processes.get(process), HostProcess.Verb.AWAIT_LEADERS + " " + deadId, Duration.ZERO);
+        processes.get(process).ask(HostProcess.Verb.AWAIT_LEADERS + " " + deadId, Duration.ZERO);
     }
 
     /** Lets the first process send commands to the leaders. It must have all hosts. */
     Sample propose(int inFlight, Duration time) throws InterruptedException, TrialException {
         return Sample.parse(
-                ask(processes.get(0), HostProcess.Verb.PROPOSE + " " + inFlight + " " + time.toMillis(), time));
+                processes.get(0).ask(HostProcess.Verb.PROPOSE + " " + inFlight + " " + time.toMillis(), time));
     }
 
     /** Like {@link #propose}, but through any host, and to only some of the groups. */
     Sample callAnywhere(HostProcess.Verb verb, int inFlight, int groups, Duration time)
             throws InterruptedException, TrialException {
-        return Sample.parse(ask(processes.get(0), verb + " " + inFlight + " " + time.toMillis() + " " + groups, time));
+        return Sample.parse(processes.get(0).ask(verb + " " + inFlight + " " + time.toMillis() + " " + groups, time));
     }
 
     /** The greatest of the processes' answers. */
@@ -96,25 +93,9 @@ final class Hosts implements AutoCloseable {
     private LongSummaryStatistics askAll(HostProcess.Verb figure) throws InterruptedException, TrialException {
         LongSummaryStatistics answers = new LongSummaryStatistics();
         for (TrialProcess process : processes) {
-            answers.accept(Long.parseLong(ask(process, figure.name(), Duration.ZERO)));
+            answers.accept(Long.parseLong(process.ask(figure.name(), Duration.ZERO)));
         }
         return answers;
-    }
-
-    /** Sends an order whose work takes {@code time}, and waits for its answer. */
-    static String ask(TrialProcess process, String order, Duration time) throws InterruptedException, TrialException {
-        process.tell(order);
-        long deadlineNanos = System.nanoTime() + time.plus(PATIENCE).toNanos();
-        while (System.nanoTime() - deadlineNanos < 0) {
-            String answer = process.poll(POLL_MILLIS);
-            if (answer != null) {
-                return answer;
-            }
-            if (!process.process().isAlive()) {
-                throw new TrialException("a process " + process.failure());
-            }
-        }
-        throw new TrialException("a process did not answer in " + PATIENCE.toSeconds() + " s");
     }
 
     /** Sends SIGKILL, and returns at once. */

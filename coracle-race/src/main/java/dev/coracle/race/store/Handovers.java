@@ -1,5 +1,6 @@
 package dev.coracle.race.store;
 
+import dev.coracle.race.Crowd;
 import dev.coracle.store.Store;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.coracle.race.store;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.race.Crowd;
 import dev.coracle.race.TrialException;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;

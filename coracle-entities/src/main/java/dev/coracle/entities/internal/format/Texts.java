@@ -40,7 +40,10 @@ public final class Texts {
     }
 
     public static void checkKey(String field, String key, int minBytes) {
-        byte[] bytes = Objects.requireNonNull(key, field).getBytes(UTF_8);
+        if (Objects.requireNonNull(key, field).length() >= minBytes && key.length() <= MAX_KEY_BYTES && isAscii(key)) {
+            return;
+        }
+        byte[] bytes = key.getBytes(UTF_8);
         if (bytes.length < minBytes || bytes.length > MAX_KEY_BYTES) {
             throw new IllegalArgumentException(
                     field + ": " + quoted(key) + " has " + bytes.length + " bytes, must have " + minBytes + " to "
@@ -50,6 +53,15 @@ public final class Texts {
             throw new IllegalArgumentException(
                     field + ": " + quoted(key) + " has half of a surrogate pair, and must be valid Unicode");
         }
+    }
+
+    private static boolean isAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) >= 0x80) {
+                return false;
+            }
+        }
+        return true;
     }
 
     public static void checkLimit(int limit) {

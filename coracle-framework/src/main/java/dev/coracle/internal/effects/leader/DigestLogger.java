@@ -11,7 +11,14 @@ public final class DigestLogger {
     /** How long commands without effects collect. Nothing waits for their digest. */
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    /** The same where the log has outcomes, which a changed rule does not alter. Each of its commands is a batch, so digests would be half of that log. */
+    private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** How long such a log's effects collect while its batches follow each other closely. They leave that much later. */
+    private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private final EffectState state;
+    private final boolean logsOutcomes;
     private final IntSupplier applicationVersion;
     private final Proposals proposals;
     private final EffectThread worker;
@@ -19,8 +26,14 @@ public final class DigestLogger {
     private boolean collecting;
     private boolean collected;
 
-    public DigestLogger(EffectState state, IntSupplier applicationVersion, Proposals proposals, EffectThread worker) {
+    public DigestLogger(
+            EffectState state,
+            boolean logsOutcomes,
+            IntSupplier applicationVersion,
+            Proposals proposals,
+            EffectThread worker) {
         this.state = state;
+        this.logsOutcomes = logsOutcomes;
         this.applicationVersion = applicationVersion;
         this.proposals = proposals;
         this.worker = worker;
@@ -42,7 +55,7 @@ public final class DigestLogger {
             proposals.propose(
                     next,
                     worker.<@Nullable Object>reply(
-                            applied -> end.run(),
+                            applied -> restIfBusy(end),
                             failure -> worker.schedule(end, proposals.timing().tickNanos())));
         } else if (!collecting) {
             collecting = true;
@@ -52,7 +65,16 @@ public final class DigestLogger {
                         collected = true;
                         again.run();
                     },
-                    COLLECT_NANOS);
+                    logsOutcomes ? COLLECT_OUTCOMES_NANOS : COLLECT_NANOS);
+        }
+    }
+
+    private void restIfBusy(Runnable then) {
+        EffectEntry.Digest next = logsOutcomes ? state.nextDigest(applicationVersion.getAsInt()) : null;
+        if (next != null && next.digest() != 0) {
+            worker.schedule(then, REST_NANOS);
+        } else {
+            then.run();
         }
     }
 }

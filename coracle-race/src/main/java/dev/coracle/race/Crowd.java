@@ -1,4 +1,4 @@
-package dev.coracle.race.store;
+package dev.coracle.race;
 
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -8,16 +8,16 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
 /** Threads for calls that block. */
-final class Crowd {
+public final class Crowd {
     private Crowd() {}
 
     /** Work that has a number. */
-    interface Job {
+    public interface Job {
         void run(int number) throws Exception;
     }
 
     /** Runs the jobs from 0 to {@code jobs - 1} on so many threads, and waits for all. */
-    static void run(int threads, int jobs, Job job) throws InterruptedException, ExecutionException {
+    public static void run(int threads, int jobs, Job job) throws InterruptedException, ExecutionException {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             List<Future<Integer>> results = IntStream.range(0, jobs)

@@ -1,0 +1,73 @@
+package dev.coracle.race.entities;
+
+import dev.coracle.RaftHost;
+import dev.coracle.StartException;
+import dev.coracle.effects.Publisher;
+import dev.coracle.node.StorageException;
+import dev.coracle.race.Daemon;
+import dev.coracle.race.Site;
+import dev.coracle.race.Trial;
+import dev.coracle.race.store.Service;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+
+/** A process of {@code race entities}: one host or all three. It answers each order with a number. */
+final class AccountHost {
+    static final int SHARDS = 4;
+
+    /** An order. */
+    enum Figure {
+        /** The bytes on the heap after a collection. */
+        HEAP,
+        /** The events that its publishers have got. */
+        EVENTS
+    }
+
+    private static final LongAdder PUBLISHED = new LongAdder();
+
+    private AccountHost() {}
+
+    /**
+     * Starts the hosts.
+     *
+     * @param arguments the hosts' numbers, separated by commas, and the site
+     */
+    public static void main(String[] arguments) throws InterruptedException {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
+        BlockingQueue<String> orders = Trial.readOrders();
+        Site site = Site.parse(Arrays.asList(arguments).subList(1, arguments.length));
+        // All at once, since a first start waits for a majority.
+        List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
+                .map(number -> CompletableFuture.supplyAsync(
+                        () -> start(Integer.parseInt(number), site),
+                        task -> Daemon.start("race-start-" + number, task::run)))
+                .toList();
+        starts.forEach(start -> start.join().awaitLeaders(Duration.ofMinutes(1)).join());
+        while (true) {
+            Trial.answer(String.valueOf(
+                    switch (Figure.valueOf(orders.take())) {
+                        case HEAP -> Service.usedHeapBytes();
+                        case EVENTS -> PUBLISHED.sum();
+                    }));
+        }
+    }
+
+    private static RaftHost start(int number, Site site) {
+        try {
+            return Account.TYPE
+                    .addTo(RaftHost.builder(), SHARDS)
+                    .shards(PlainAccounts.SHARDS, PlainAccounts.TYPE, SHARDS)
+                    .raftAddress(site.address(number))
+                    .dataDirectory(site.folder().resolve("host-" + number))
+                    .founders(site.addresses().toArray(String[]::new))
+                    .publisher(Account.BOOKED, Publisher.blocking(events -> PUBLISHED.add(events.size())))
+                    .start();
+        } catch (StartException | StorageException e) {
+            throw new IllegalStateException("Host " + (number + 1) + " did not start", e);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package dev.coracle.race.entities;
+
+import dev.coracle.HostClient;
+import dev.coracle.Shards;
+import dev.coracle.entities.Entities;
+import dev.coracle.race.AeronIdle;
+import dev.coracle.race.Contestant;
+import dev.coracle.race.Pause;
+import dev.coracle.race.Program;
+import dev.coracle.race.Site;
+import dev.coracle.race.Timeouts;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.TrialProcess;
+import dev.coracle.race.Trials;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The processes of three hosts, and their client in this process. */
+final class AccountHosts implements AutoCloseable {
+    static final String HEAP = "-Xmx256m";
+
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final int POLL_MILLIS = 50;
+
+    final Entities<Account> entities;
+    final Shards<byte[], Long> plain;
+    private final Trials trials;
+    private final Site site;
+    private final List<TrialProcess> processes = new ArrayList<>();
+    private final HostClient client;
+    private @Nullable Pause pause;
+
+    /** @param apart whether each host has a process of its own */
+    AccountHosts(Trials trials, boolean apart) throws IOException, InterruptedException, TrialException {
+        this.trials = trials;
+        site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
+        for (String numbers : apart ? List.of("0", "1", "2") : List.of("0,1,2")) {
+            processes.add(trials.start(Program.of(Contestant.CORACLE)
+                    .command(
+                            List.of("-Xms256m", HEAP, "-XX:+ExitOnOutOfMemoryError"),
+                            AccountHost.class,
+                            List.of(numbers),
+                            site)));
+        }
+        // A process answers once its shards have leaders.
+        awaitEvents(0);
+        client = HostClient.builder()
+                .addresses(site.addresses())
+                .requestTimeout(PATIENCE)
+                .open();
+        entities = Entities.of(client, Account.TYPE);
+        plain = client.shards(PlainAccounts.SHARDS, PlainAccounts.TYPE);
+    }
+
+    /** Stops the hosts between a side's turns, so that their compactions and compilers take no time from its opponent. */
+    Side pausedBetween(Side side) {
+        return time -> {
+            resume();
+            double rate = side.rate(time);
+            pause = new Pause(processes.stream().map(TrialProcess::process).toList());
+            return rate;
+        };
+    }
+
+    private void resume() throws IOException {
+        if (pause != null) {
+            pause.end();
+            pause = null;
+        }
+    }
+
+    /** The sum over the processes. */
+    long ask(AccountHost.Figure figure) throws IOException, InterruptedException, TrialException {
+        resume();
+        long sum = 0;
+        for (TrialProcess process : processes) {
+            sum += Long.parseLong(process.ask(figure.name(), Duration.ZERO));
+        }
+        return sum;
+    }
+
+    void awaitEvents(long count) throws IOException, InterruptedException, TrialException {
+        long beginNanos = System.nanoTime();
+        while (ask(AccountHost.Figure.EVENTS) < count) {
+            if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
+                throw new TrialException("fewer than " + count + " events were published");
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+
+    /** Throws if a process has ended before, since the other two may have hidden that. */
+    @Override
+    public void close() throws IOException, TrialException {
+        try {
+            awaitEvents(0);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            client.close();
+            trials.discard(processes.stream().map(TrialProcess::process).toList(), site);
+        }
+    }
+}

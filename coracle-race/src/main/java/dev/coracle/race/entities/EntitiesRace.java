@@ -1,0 +1,174 @@
+package dev.coracle.race.entities;
+
+import dev.coracle.effects.Once;
+import dev.coracle.race.Report;
+import dev.coracle.race.Spread;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.Trials;
+import dev.coracle.race.TurnOptions;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of {@code race entities}. Each starts its own servers, and prints a line for each comparison. */
+final class EntitiesRace {
+    private static final int FEW_IN_FLIGHT = 64;
+    private static final int MANY_IN_FLIGHT = 1024;
+
+    /** A turn alternates between the sides in slices of this length, since a machine's speed changes within seconds. */
+    private static final Duration SLICE = Duration.ofMillis(500);
+
+    private final Trials trials;
+    private final TurnOptions options;
+    private final int accounts;
+    private final boolean apart;
+    private final PrintWriter out;
+
+    EntitiesRace(Trials trials, TurnOptions options, int accounts, boolean apart, PrintWriter out) {
+        this.trials = trials;
+        this.options = options;
+        this.accounts = accounts;
+        this.apart = apart;
+        this.out = out;
+    }
+
+    /** @param postgres the folder with its programs; null to leave it out */
+    void deposits(@Nullable Path postgres) throws IOException, InterruptedException, SQLException, TrialException {
+        try (AccountHosts hosts = new AccountHosts(trials, apart)) {
+            Ledger entities = new Ledger(accounts, call(hosts, new Account.Open(false)));
+            Ledger plain = new Ledger(accounts, propose(hosts, 0));
+            IntFunction<List<Side>> sides = inFlight -> List.of(
+                    plain.deposits(accounts, inFlight, propose(hosts, 1)),
+                    entities.deposits(accounts, inFlight, call(hosts, new Account.Deposit(1))),
+                    entities.deposits(1, inFlight, call(hosts, new Account.Deposit(1))));
+            warmUp(Stream.concat(sides.apply(MANY_IN_FLIGHT).stream(), sides.apply(FEW_IN_FLIGHT).stream())
+                    .toList());
+            for (int inFlight : List.of(MANY_IN_FLIGHT, FEW_IN_FLIGHT)) {
+                double[][] rates = measure(sides.apply(inFlight));
+                String load = Report.format("deposits a second, %,d in flight", inFlight);
+                print(load, "hand-written", rates[0], "entities", rates[1]);
+                print(load, name(accounts), rates[1], "one account", rates[2]);
+            }
+            if (postgres != null) {
+                besidePostgres(hosts, entities, postgres);
+            }
+        }
+    }
+
+    void scale() throws IOException, InterruptedException, TrialException {
+        int few = 2 * accounts;
+        int many = 10 * few;
+        try (AccountHosts small = new AccountHosts(trials, apart);
+                AccountHosts large = new AccountHosts(trials, apart)) {
+            Ledger ofFew = new Ledger(few, callOnce(small, new Account.Open(true)));
+            Ledger ofMany = new Ledger(many, callOnce(large, new Account.Open(true)));
+            List<Side> sides = List.of(
+                    small.pausedBetween(ofFew.deposits(few, MANY_IN_FLIGHT, call(small, new Account.Deposit(1)))),
+                    large.pausedBetween(ofMany.deposits(many, MANY_IN_FLIGHT, call(large, new Account.Deposit(1)))));
+            // The large cluster has compiled most of its code while it was filled.
+            warmUp(List.of(sides.get(0), sides.get(0), sides.get(0), sides.get(1)));
+            double[][] rates = measure(sides);
+            print("deposits a second", name(few), rates[0], name(many), rates[1]);
+            print("live heap of all hosts in KiB", name(few), heap(small), name(many), heap(large));
+            // Last, and without warming up, since it adds keys to both sides.
+            rates = measure(List.of(
+                    small.pausedBetween(
+                            ofFew.deposits(few, MANY_IN_FLIGHT, callOnce(small, new Account.DepositAndPostpone(1)))),
+                    large.pausedBetween(ofMany.deposits(
+                            many, MANY_IN_FLIGHT, callOnce(large, new Account.DepositAndPostpone(1))))));
+            print("deposits a second that add a key and move a timer", name(few), rates[0], name(many), rates[1]);
+        }
+    }
+
+    private void besidePostgres(AccountHosts hosts, Ledger ledger, Path programs)
+            throws IOException, InterruptedException, SQLException, TrialException {
+        try (PostgresServers servers = new PostgresServers(trials, programs)) {
+            servers.start();
+            try (PostgresLedger postgres = new PostgresLedger(servers, accounts, FEW_IN_FLIGHT)) {
+                LongAdder booked = new LongAdder();
+                Function<String, CompletableFuture<Long>> book = callOnce(hosts, new Account.Book(1));
+                Side entities = hosts.pausedBetween(ledger.deposits(accounts, FEW_IN_FLIGHT, key -> {
+                    booked.increment();
+                    return book.apply(key);
+                }));
+                // Of PostgreSQL, only the driver has code to compile.
+                warmUp(List.of(entities, entities, entities, postgres));
+                double[][] rates = measure(List.of(postgres, entities));
+                hosts.awaitEvents(booked.sum());
+                postgres.check();
+                servers.awaitQuorum();
+                print(
+                        "deposits a second with a key, a booking and an event",
+                        "PostgreSQL " + servers.select("split_part(version(), ' ', 2)"),
+                        rates[0],
+                        "entities",
+                        rates[1]);
+            }
+        }
+    }
+
+    private static Function<String, CompletableFuture<Long>> propose(AccountHosts hosts, long cents) {
+        return key -> hosts.plain.of(key).propose(PlainAccounts.deposit(key, cents));
+    }
+
+    private static Function<String, CompletableFuture<Long>> call(AccountHosts hosts, Account.Operation command) {
+        return key -> hosts.entities.of(key).call(command);
+    }
+
+    private static Function<String, CompletableFuture<Long>> callOnce(AccountHosts hosts, Account.Operation command) {
+        return key -> hosts.entities
+                .of(key)
+                .call(command, Once.key(Balances.newRequestKey().toString()));
+    }
+
+    private static double[] heap(AccountHosts hosts) throws IOException, InterruptedException, TrialException {
+        return new double[] {hosts.ask(AccountHost.Figure.HEAP) / 1024.0};
+    }
+
+    private void warmUp(List<Side> sides) throws IOException, InterruptedException, TrialException {
+        for (int slice = 0; slice < options.warmUp().dividedBy(SLICE); slice++) {
+            sides.get(slice % sides.size()).rate(SLICE);
+        }
+    }
+
+    /** The rates by side and turn. */
+    private double[][] measure(List<Side> sides) throws IOException, InterruptedException, TrialException {
+        double[][] rates = new double[sides.size()][options.turns()];
+        int slices = (int) options.turn().dividedBy(SLICE);
+        for (int slice = 0; slice < slices * options.turns(); slice++) {
+            for (int side = 0; side < sides.size(); side++) {
+                rates[side][slice / slices] += sides.get(side).rate(SLICE) / slices;
+            }
+        }
+        return rates;
+    }
+
+    private static String name(int accounts) {
+        return Report.format("%,d accounts", accounts);
+    }
+
+    private void print(String figure, String baseName, double[] base, String otherName, double[] other) {
+        Spread ratio = Spread.of(IntStream.range(0, base.length)
+                .mapToDouble(turn -> other[turn] / base[turn])
+                .toArray());
+        out.println(Report.format(
+                "%s; %s: %,.0f; %s: %,.0f; ratio %s",
+                figure,
+                baseName,
+                Spread.of(base).median(),
+                otherName,
+                Spread.of(other).median(),
+                Report.text("%.2f", ratio)));
+        out.flush();
+    }
+}

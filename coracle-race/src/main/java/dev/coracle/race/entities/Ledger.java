@@ -1,0 +1,51 @@
+package dev.coracle.race.entities;
+
+import dev.coracle.race.Meter;
+import dev.coracle.race.Sample;
+import dev.coracle.race.TrialException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Accounts on hosts, whether entities or not, and the callers that deposit to them. */
+final class Ledger {
+    private static final int OPENING_IN_FLIGHT = 4096;
+
+    private final Balances balances;
+
+    /** Opens the accounts. */
+    Ledger(int accounts, Function<String, CompletableFuture<Long>> open) {
+        balances = new Balances(accounts);
+        Queue<CompletableFuture<Long>> inFlight = new ArrayDeque<>();
+        for (int account = 0; account < accounts; account++) {
+            inFlight.add(open.apply(Balances.key(account)));
+            if (inFlight.size() == OPENING_IN_FLIGHT) {
+                inFlight.remove().join();
+            }
+        }
+        inFlight.forEach(CompletableFuture::join);
+    }
+
+    /** Deposits of one cent, each to any of the first {@code accounts}. */
+    Side deposits(int accounts, int inFlight, Function<String, CompletableFuture<Long>> deposit) {
+        AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+        Meter meter = new Meter(() -> deposit.apply(balances.choose(accounts)).whenComplete((balance, thrown) -> {
+            if (thrown == null) {
+                balances.onAnswer(balance);
+            } else {
+                failure.set(thrown);
+            }
+        }));
+        return time -> {
+            Sample sample = meter.measureIndependent(inFlight, time.toMillis());
+            if (failure.get() != null) {
+                throw new TrialException("a deposit has failed: " + failure.get());
+            }
+            balances.check();
+            return sample.perSecond();
+        };
+    }
+}

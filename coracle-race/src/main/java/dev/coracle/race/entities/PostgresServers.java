@@ -1,0 +1,169 @@
+package dev.coracle.race.entities;
+
+import dev.coracle.race.FreePorts;
+import dev.coracle.race.Node;
+import dev.coracle.race.Site;
+import dev.coracle.race.TrialException;
+import dev.coracle.race.TrialProcess;
+import dev.coracle.race.Trials;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/** A primary and two standbys on loopback. A commit waits until the primary and either standby have it on disk. */
+final class PostgresServers implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final int POLL_MILLIS = 100;
+
+    /** Sequential scans are off, since a statement that is prepared while its tables are empty could keep one in its plan. */
+    private static final String SETTINGS = """
+    listen_addresses = '127.0.0.1'
+    unix_socket_directories = ''
+    dynamic_shared_memory_type = mmap
+    shared_buffers = 512MB
+    max_wal_size = 4GB
+    enable_seqscan = off
+    jit = off
+    synchronous_commit = on
+    synchronous_standby_names = 'ANY 1 (*)'
+    """;
+
+    private final Trials trials;
+    private final Path programs;
+    private final Path folder;
+    private final List<Integer> ports = FreePorts.find(Node.COUNT);
+    private final String password = UUID.randomUUID().toString();
+    private final List<TrialProcess> servers = new ArrayList<>();
+
+    /** PostgreSQL refuses to run as root. */
+    private final boolean runsAsNobody;
+
+    PostgresServers(Trials trials, Path programs) throws IOException {
+        this.trials = trials;
+        this.programs = programs.toAbsolutePath();
+        folder = trials.newDirectory();
+        runsAsNobody = Files.getAttribute(folder, "unix:uid").equals(0);
+    }
+
+    /** Returns once both standbys follow. */
+    void start() throws IOException, InterruptedException, TrialException {
+        Path passwordFile = Files.writeString(folder.resolve("password"), password);
+        if (runsAsNobody) {
+            await("chown", trials.start(List.of("chown", "-R", "nobody", folder.toString())));
+        }
+        await(
+                runsAsNobody ? "initdb, whose user nobody must be able to reach --dir and --postgres," : "initdb",
+                launch(
+                        program("initdb"),
+                        "-D",
+                        data(0),
+                        "--username=race",
+                        "--auth=scram-sha-256",
+                        "--pwfile=" + passwordFile,
+                        "--encoding=UTF8",
+                        "--locale=C",
+                        "--no-sync"));
+        Files.writeString(
+                Path.of(data(0), "postgresql.auto.conf"),
+                SETTINGS + "primary_conninfo = 'host=" + Site.HOST + " port=" + ports.get(0) + " user=race password="
+                        + password + "'\n");
+        for (int standby = 1; standby < Node.COUNT; standby++) {
+            await("cp", launch("cp", "-Rp", data(0), data(standby)));
+            await("touch", launch("touch", data(standby) + "/standby.signal"));
+        }
+        for (int server = 0; server < Node.COUNT; server++) {
+            servers.add(launch(
+                    program("postgres"),
+                    "-D",
+                    data(server),
+                    "-p",
+                    String.valueOf(ports.get(server)),
+                    "--wal_retrieve_retry_interval=200ms"));
+        }
+        awaitQuorum();
+    }
+
+    /** Waits until both standbys count for commits. */
+    void awaitQuorum() throws InterruptedException, TrialException {
+        String problem = "";
+        for (long beginNanos = System.nanoTime();
+                System.nanoTime() - beginNanos < PATIENCE.toNanos();
+                Thread.sleep(POLL_MILLIS)) {
+            for (TrialProcess server : servers) {
+                if (!server.process().isAlive()) {
+                    throw new TrialException("PostgreSQL " + server.failure());
+                }
+            }
+            try {
+                String standbys =
+                        select("count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = 'quorum'");
+                if (standbys.equals("2")) {
+                    return;
+                }
+                problem = standbys + " of 2 standbys follow";
+            } catch (SQLException e) {
+                problem = e.toString();
+            }
+        }
+        throw new TrialException("PostgreSQL is not ready after " + PATIENCE.toSeconds() + " s: " + problem);
+    }
+
+    Connection connect() throws SQLException {
+        return DriverManager.getConnection(
+                "jdbc:postgresql://" + Site.HOST + ":" + ports.get(0) + "/postgres?sslmode=disable&socketTimeout="
+                        + PATIENCE.toSeconds(),
+                "race",
+                password);
+    }
+
+    /** Asks the primary for one value. */
+    String select(String query) throws SQLException {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT " + query)) {
+            row.next();
+            return row.getString(1);
+        }
+    }
+
+    private String data(int server) {
+        return folder.resolve("server-" + server).toString();
+    }
+
+    private String program(String name) {
+        return programs.resolve(name).toString();
+    }
+
+    private TrialProcess launch(String... words) throws IOException, TrialException {
+        List<String> command = new ArrayList<>(
+                runsAsNobody ? List.of("setpriv", "--reuid=nobody", "--regid=65534", "--clear-groups") : List.of());
+        command.addAll(List.of(words));
+        return trials.start(command);
+    }
+
+    private static void await(String name, TrialProcess process) throws InterruptedException, TrialException {
+        if (process.process().waitFor() != 0) {
+            throw new TrialException(name + " " + process.failure());
+        }
+    }
+
+    /** A server that is merely killed leaves its shared memory behind. */
+    @Override
+    public void close() throws IOException, TrialException {
+        for (int server = 0; server < servers.size(); server++) {
+            launch(program("pg_ctl"), "stop", "-D", data(server), "--mode=immediate")
+                    .process()
+                    .onExit()
+                    .join();
+        }
+    }
+}
