@@ -34,7 +34,10 @@ public record ParkedWork(
     public enum Kind {
         /** A timer. Nothing waits for it. */
         TIMER,
-        /** A message. The entity's later messages wait for it; beyond 1,000, those with a refund are returned. */
+        /**
+         * A message. The entity's later messages wait for it. Beyond 1,000, those with a refund are returned, and the others fill the
+         * shard until their senders are held back.
+         */
         MESSAGE,
         /** The refund of a message. Nothing waits for it. */
         REFUND

@@ -287,4 +287,34 @@ class SimulatedEntitiesTest {
         hosts.run(Duration.ofSeconds(5));
         assertThat(total()).isEqualTo(5);
     }
+
+    @Test
+    void messagesWithoutARefundBehindAParkedOneHoldTheirSendersBack() {
+        type = type.maxEffectBytes(2000);
+        start(9, 1);
+        EntityRef<Account> ann = on(0).of("ann");
+        Run bad = Account.broken();
+        Run add = rule(account -> account.set(new Account(account.state().cents() + 1)));
+        Run hundred = rule(account -> IntStream.range(0, 100).forEach(i -> account.send(TYPE, "ann", add)));
+        ann.call(rule(account -> account.send(TYPE, "ann", bad))).join();
+        for (int calls = 0; calls < 11; calls++) {
+            ann.call(hundred).join();
+            hosts.run(Duration.ofMillis(200));
+        }
+        assertThat(outcome(ann.call(hundred))).startsWith("OVERLOADED RETRY the group is full: its received messages");
+        assertThat(ann.call(new Book(1)).join()).isOne();
+
+        bad.deploy(account -> {});
+        hosts.run(Duration.ofSeconds(5));
+        assertThat(total()).isEqualTo(1101);
+        assertThat(hosts.host(0)
+                        .replica(SHARD)
+                        .orElseThrow()
+                        .effects()
+                        .status()
+                        .join()
+                        .usage())
+                .isNotEmpty()
+                .allMatch(usage -> usage.usedBytes() == 0);
+    }
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lastId the last number that an incarnation, a timer or other work has got
  * @param takenIndex the log index of the last message that has left the inbox
- * @param takenBytes the size of all messages that have ever left it
+ * @param takenBytes the size of all messages that have ever left it, less those that wait beyond the limit of a line
  * @param parked the number of parked rows
  * @param counts the numbers of other rows
  */

@@ -42,7 +42,7 @@ public final class BatchDraft {
         lineIndex = new Agenda(RowKeys.LINES, before.lines(), rows, nowMillis);
         choreIndex = new Agenda(RowKeys.CHORES, before.chores(), rows, nowMillis);
         inbox = new Inbox(head, rows);
-        lines = new Lines(rows, lineIndex, this::nextId, before.counts().inLines());
+        lines = new Lines(rows, lineIndex, inbox, this::nextId, before.counts().inLines());
         parking = new Parking(rows, retryIndex, lines, before.parked());
         timers = new TimerRows(rows, timerIndex, parking, before.counts().timers());
         chores = new Chores(

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that wait behind a parked one. Invariant: an entity has a line exactly while a message to it is parked or waits. */
 public final class Lines {
-    /** Beyond this, messages with a refund are returned. The others still wait, since nothing else could take their place. */
+    /**
+     * Beyond this, messages with a refund are returned. The others still wait, since nothing else could take their place. Invariant:
+     * those count in the size of the inbox, whose limit holds their senders back.
+     */
     public static final int LIMIT = 1000;
 
     /** Lines are due at once, whatever the clock says. */
@@ -20,12 +23,14 @@ public final class Lines {
 
     private final Overlay rows;
     private final Agenda ready;
+    private final Inbox inbox;
     private final LongSupplier ids;
     long count;
 
-    Lines(Overlay rows, Agenda ready, LongSupplier ids, long count) {
+    Lines(Overlay rows, Agenda ready, Inbox inbox, LongSupplier ids, long count) {
         this.rows = rows;
         this.ready = ready;
+        this.inbox = inbox;
         this.ids = ids;
         this.count = count;
     }
@@ -41,7 +46,11 @@ public final class Lines {
 
     public void append(Letter letter) {
         Stored.Line line = of(letter.to());
-        rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), Stored.LETTER.encode(letter));
+        byte[] value = Stored.LETTER.encode(letter);
+        rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), value);
+        if (line.end() - line.first() >= LIMIT) {
+            inbox.takenBytes -= value.length;
+        }
         count++;
         set(letter.to(), new Stored.Line(line.first(), line.end() + 1, line.readyId()));
     }
@@ -60,6 +69,10 @@ public final class Lines {
         Stored.Line line = of(entity);
         rows.delete(RowKeys.of(RowKeys.WAITING, entity, line.first()));
         count--;
+        if (line.end() - line.first() > LIMIT) {
+            inbox.takenBytes +=
+                    Objects.requireNonNull(rows.get(RowKeys.of(RowKeys.WAITING, entity, line.first() + LIMIT))).length;
+        }
         if (line.first() + 1 < line.end()) {
             set(entity, new Stored.Line(line.first() + 1, line.end(), line.readyId()));
         } else {
