@@ -2,17 +2,19 @@ package dev.coracle.cli.bank;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.testkit.internal.bank.Account;
+import dev.coracle.cli.bank.entities.EntityBank;
+import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.testkit.internal.bank.Bank;
 import dev.coracle.testkit.internal.bank.HeapAccount;
-import dev.coracle.testkit.internal.bank.Teller;
 import dev.coracle.testkit.internal.operations.Course;
 import dev.coracle.testkit.internal.operations.Operation;
+import dev.coracle.testkit.internal.run.OperationsRun;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,23 +28,33 @@ class RealBankTest {
 
     @Test
     void onTheHeap() {
-        run(HeapAccount::new, Long.getLong("coracle.seed", 1));
+        run((site, random) -> new Bank(site, HeapAccount::new, random), Set.of(), Long.getLong("coracle.seed", 1));
     }
 
     @Test
     void onRocksDb() {
-        run(RocksDbAccount::new, Long.getLong("coracle.seed", 2));
+        run((site, random) -> new Bank(site, RocksDbAccount::new, random), Set.of(), Long.getLong("coracle.seed", 2));
     }
 
-    private void run(Function<Teller, Account> accounts, long seed) {
+    /** Entities have no tenants, and whether there is a copy to delete depends on the order. */
+    @Test
+    void withEntities() {
+        run(
+                (site, random) -> new EntityBank(site, ShardAccess::onDisk, random, new HashSet<>()),
+                Set.of(Operation.CREATE, Operation.DELETE),
+                Long.getLong("coracle.seed", 3));
+    }
+
+    private void run(OperationsRun.Businesses businesses, Set<Operation> leftOut, long seed) {
         System.out.println("RealBankTest: seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
         List<Course.Step> steps = Stream.of(Operation.values())
+                .filter(operation -> !leftOut.contains(operation))
                 .map(operation -> new Course.Step(operation, random.nextLong()))
                 .sorted(Comparator.comparingLong(Course.Step::seed))
                 .toList();
         try (RealSite site = new RealSite(directory);
-                Course course = new Course(site, new Bank(site, accounts, random.split()))) {
+                Course course = new Course(site, businesses.open(site, random.split()))) {
             course.begin(random);
             course.round(steps.subList(0, steps.size() / 2));
             course.round(steps.subList(steps.size() / 2, steps.size()));
@@ -54,7 +66,9 @@ class RealBankTest {
                 }
             }
 
-            assertThat(course.performed()).containsExactly(Operation.values());
+            assertThat(course.performed())
+                    .containsExactlyInAnyOrderElementsOf(
+                            steps.stream().map(Course.Step::operation).toList());
             assertThat(course.answeredRequests()).isPositive();
         }
     }

@@ -214,7 +214,8 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
     private void onApplied(List<CallQueue.Answered<R>> answers) {
         try {
-            Burst.run(
+            // The real thread that watches bursts must not act in a simulation. Callbacks run elsewhere.
+            Burst.runUnwatched(
                     answers.size(),
                     () -> answers.forEach(each -> each.call().reply().done(each.answer())));
         } finally {

@@ -4,6 +4,7 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
+import dev.coracle.effects.EffectsStatus;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +14,7 @@ public interface Business {
     /** The names of the groups that all hosts declare. */
     List<String> declaredGroups();
 
-    /** The names that the operator may create and delete. */
+    /** The names that the operator may create and delete, if any. */
     List<String> tenants();
 
     /** The name of the type of all groups. It must have three replicas. */
@@ -35,6 +36,11 @@ public interface Business {
     void setOutage(String group, boolean isDown);
 
     Reports reports();
+
+    /** Does an operator's part for the work that a group's machine keeps itself, and tells what is still pending. */
+    default CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
+        return CompletableFuture.completedFuture(List.of());
+    }
 
     /** Reads a group's state for the audit. */
     CompletableFuture<?> read(HostClient hosts, String group);

@@ -80,6 +80,7 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
             if (status.publishersHeld()) {
                 release(group);
             }
+            pending.addAll(waiting.get(business.settle(fleet.client(), group, status)));
             if (status.timers() > 0 || !status.backlogs().isEmpty()) {
                 pending.add(group + " has " + status.timers() + " timers and " + status.backlogs());
             }

@@ -10,6 +10,9 @@ import java.util.SplittableRandom;
 record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, Business business) {
     /** Deletes a tenant first if all names are taken. */
     boolean create(SplittableRandom random) {
+        if (business.tenants().isEmpty()) {
+            return false;
+        }
         List<String> free = business.tenants().stream()
                 .filter(name -> !groups.existing().contains(name))
                 .toList();
@@ -28,6 +31,9 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         List<String> created = groups.existing().stream()
                 .filter(name -> !business.declaredGroups().contains(name))
                 .toList();
+        if (created.isEmpty() && business.tenants().isEmpty()) {
+            return false;
+        }
         String name = Groups.any(created.isEmpty() ? business.tenants() : created, random);
         return groups.with(List.of(name), () -> delete(name, random));
     }

@@ -18,7 +18,8 @@ record Restores(
     /** Replaces one group, or brings a deleted one back. */
     boolean group(SplittableRandom random) {
         backups.takeFirst(random);
-        String name = Groups.any(random.nextBoolean() ? groups.inUse() : business.tenants(), random);
+        String name = Groups.any(
+                random.nextBoolean() || business.tenants().isEmpty() ? groups.inUse() : business.tenants(), random);
         return groups.with(List.of(name), () -> {
             Backup backup = backups.choose(random);
             return one(

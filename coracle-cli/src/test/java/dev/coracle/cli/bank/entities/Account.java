@@ -1,0 +1,48 @@
+package dev.coracle.cli.bank.entities;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.Table;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+
+/** The state of an entity: the last run that has set it, and the fee of that run's host. */
+record Account(long run, int fee) {
+    /** Has a row for each run, by which the audit recognizes the runs in a batch. */
+    static final Table<Long, Long> JOURNAL = Table.of("journal", Long.class, Long.class);
+
+    static final Table<String, Long> NOTES = Table.of("notes", String.class, Long.class);
+    static final Topic<Long> BOOKED = Topic.of("booked", Codec.int64());
+    static final EntityType<Account> TYPE =
+            EntityType.of("accounts", Account.class, Request.class).tables(JOURNAL, NOTES);
+
+    /** Has no shards, so the framework returns the messages to {@link #NOBODY}. */
+    static final EntityType<Account> NOWHERE = EntityType.of("nowhere", Account.class, Request.class);
+
+    static final String NOBODY = "nobody";
+    static final List<String> SHARDS = List.of("accounts/0", "accounts/1", "accounts/2");
+
+    /** Two of each shard. */
+    static final List<String> KEYS = SHARDS.stream()
+            .flatMap(shard -> IntStream.range(0, 99)
+                    .mapToObj(i -> "k" + i)
+                    .filter(key -> shardOf(key).equals(shard))
+                    .limit(2))
+            .toList();
+
+    sealed interface Request permits Step, Look {}
+
+    static String shardOf(String key) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(key.getBytes(UTF_8));
+        return SHARDS.get((int) (checksum.getValue() % SHARDS.size()));
+    }
+
+    static String keyIn(String shard) {
+        return KEYS.get(2 * SHARDS.indexOf(shard));
+    }
+}

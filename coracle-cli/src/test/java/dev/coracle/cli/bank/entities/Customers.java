@@ -1,0 +1,242 @@
+package dev.coracle.cli.bank.entities;
+
+import dev.coracle.RaftException;
+import dev.coracle.effects.Once;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.Refusal;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Makes requests, and compares each answer with the pasts that its shard has had meanwhile. Thread-safe. */
+final class Customers {
+    /** A command with all its repetitions. */
+    private record Order(
+            String key,
+            Step step,
+            boolean hasKey,
+            Audit.Window window,
+            List<Life> lives,
+            long beginNanos,
+            AtomicReference<String> answer) {}
+
+    private final Audit audit;
+    private final LongSupplier nanos;
+    private final Duration keyTime;
+    private final List<Order> keyed = new CopyOnWriteArrayList<>();
+
+    Customers(Audit audit, LongSupplier nanos, Duration keyTime) {
+        this.audit = audit;
+        this.nanos = nanos;
+        this.keyTime = keyTime;
+    }
+
+    /** Several requests to one entity often share a batch. Long runs go on with single ones, to stay cheap. */
+    CompletableFuture<?> request(Entities<Account> accounts, EntityAdmin admin, int version, SplittableRandom random) {
+        EntityRef<Account> account = accounts.of(Account.KEYS.get(random.nextInt(Account.KEYS.size())));
+        return CompletableFuture.allOf(IntStream.range(0, random.nextInt(3) == 0 && keyed.size() < 80 ? 4 : 1)
+                .mapToObj(unused -> switch (random.nextInt(16)) {
+                    case 0, 1 -> query(account, new Look(random.nextLong()));
+                    case 2 -> find(account);
+                    case 3 ->
+                        list(accounts, Account.SHARDS, random.nextBoolean() ? "" : account.key(), random.nextInt(1, 7));
+                    case 4 -> inspect(admin, account.key());
+                    case 5 -> tend(admin, random.nextInt(1, 4), random.nextInt(4) == 0);
+                    case 6, 7 -> keyed.isEmpty() ? find(account) : repeat(accounts, random);
+                    default ->
+                        call(
+                                account,
+                                new Step(
+                                        audit.nextId(),
+                                        Step.Kind.CALL,
+                                        random.nextInt(3),
+                                        random.nextInt(4) == 0 ? version : 0,
+                                        0,
+                                        ""),
+                                random.nextBoolean());
+                })
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    CompletableFuture<?> call(EntityRef<Account> account, Step step, boolean hasKey) {
+        String shard = Account.shardOf(account.key());
+        Order order = new Order(
+                account.key(),
+                step,
+                hasKey,
+                audit.open(shard),
+                audit.serving(shard),
+                nanos.getAsLong(),
+                new AtomicReference<>());
+        if (hasKey) {
+            keyed.add(order);
+        }
+        return send(account, order);
+    }
+
+    private CompletableFuture<?> repeat(Entities<Account> accounts, SplittableRandom random) {
+        int count = keyed.size();
+        Order order = keyed.get(count - 1 - random.nextInt(random.nextInt(4) == 0 ? count : Math.min(3, count)));
+        return send(accounts.of(order.key), order);
+    }
+
+    private CompletableFuture<?> send(EntityRef<Account> account, Order order) {
+        Audit.Window window = audit.open(Account.shardOf(order.key));
+        audit.countTries(order.step, 1);
+        return (order.hasKey ? account.call(order.step, Once.key(order.step.toString())) : account.call(order.step))
+                .whenComplete((result, thrown) -> {
+                    if (thrown == null) {
+                        audit.require(
+                                window.has(past -> past.facts(Run.class)
+                                        .anyMatch(run -> run.id == result && run.step.equals(order.step))),
+                                Promise.LINEARIZABLE,
+                                "%s has the result %d, which does not count",
+                                order.step,
+                                result);
+                        onAnswer(order, result.toString());
+                    } else {
+                        onFailure(order, RaftException.of(thrown));
+                    }
+                });
+    }
+
+    private void onFailure(Order order, RaftException failure) {
+        audit.saw(failure.kind() + " " + failure.certainty());
+        audit.countTries(order.step, failure.certainty() == RaftException.Certainty.UNKNOWN ? 0 : -1);
+        audit.require(
+                failure.kind() != RaftException.Kind.APPLICATION
+                        || failure.getMessage().contains(Rules.BUG),
+                Promise.ATOMIC,
+                "%s fails: %s",
+                order.step,
+                failure);
+        Refusal.in(failure).ifPresent(refusal -> {
+            audit.require(
+                    order.window.has(past -> switch (refusal.code()) {
+                        case Refusal.EXISTS -> past.of(order.key).state != null;
+                        case Refusal.NOT_FOUND -> past.of(order.key).state == null;
+                        default ->
+                            new Look(order.step.id())
+                                    .expectedOf(past.of(order.key))
+                                    .equals(refusal.getMessage());
+                    }),
+                    Promise.LINEARIZABLE,
+                    "%s is %s",
+                    order.step,
+                    refusal);
+            onAnswer(order, refusal.toString());
+        });
+    }
+
+    private void onAnswer(Order order, String answer) {
+        String before = order.answer.getAndSet(answer);
+        boolean isKept = nanos.getAsLong() - order.beginNanos < keyTime.toNanos()
+                && order.lives.size() == 1
+                && order.lives.equals(audit.serving(Account.shardOf(order.key)));
+        audit.require(
+                before == null || !isKept || before.equals(answer),
+                Promise.ONCE,
+                "%s has got %s, and then %s",
+                order.step,
+                before,
+                answer);
+    }
+
+    private <T> CompletableFuture<T> read(
+            String key, Supplier<CompletableFuture<T>> request, BiPredicate<Model, T> fits) {
+        Audit.Window window = audit.open(Account.shardOf(key));
+        return request.get().thenApply(answer -> {
+            audit.require(
+                    window.has(past -> fits.test(past.of(key), answer)),
+                    Promise.LINEARIZABLE,
+                    "%s was not %s meanwhile",
+                    key,
+                    answer);
+            return answer;
+        });
+    }
+
+    private CompletableFuture<?> query(EntityRef<Account> account, Look look) {
+        return read(
+                account.key(),
+                () -> account.query(look),
+                (model, text) -> look.expectedOf(model).equals(text));
+    }
+
+    CompletableFuture<?> find(EntityRef<Account> account) {
+        return read(account.key(), account::find, (model, state) -> state.equals(Optional.ofNullable(model.state)));
+    }
+
+    private CompletableFuture<?> inspect(EntityAdmin admin, String key) {
+        return read(
+                key,
+                () -> admin.inspect(key),
+                (model, report) -> report.shard().equals(Account.shardOf(key))
+                        && report.state()
+                                .equals(Optional.ofNullable(model.state).map(Account::toString))
+                        && model.timers.keySet().containsAll(report.timers().keys())
+                        && model.timers.entrySet().stream()
+                                .allMatch(timer -> report.timers().keys().contains(timer.getKey())
+                                        || audit.mayBeGone(timer.getValue().step())));
+    }
+
+    CompletableFuture<?> list(Entities<Account> accounts, List<String> shards, String after, int limit) {
+        Map<String, Audit.Window> windows = shards.stream().collect(Collectors.toMap(shard -> shard, audit::open));
+        return accounts.list(after, limit).thenAccept(page -> {
+            List<String> covered = Account.KEYS.stream()
+                    .filter(key -> key.compareTo(after) > 0
+                            && key.compareTo(page.next().orElse(key)) <= 0)
+                    .sorted()
+                    .toList();
+            Map<String, Account> listed = new HashMap<>();
+            page.entries().forEach(entry -> listed.put(entry.key(), entry.value()));
+            audit.require(
+                    page.keys()
+                                    .equals(covered.stream()
+                                            .filter(listed::containsKey)
+                                            .toList())
+                            && (page.hasMore() ? listed.size() == limit : listed.size() <= limit)
+                            && shards.stream()
+                                    .allMatch(shard -> windows.get(shard)
+                                            .has(past -> covered.stream()
+                                                    .filter(key -> shards.size() == 1
+                                                            || Account.shardOf(key)
+                                                                    .equals(shard))
+                                                    .allMatch(key ->
+                                                            Objects.equals(past.of(key).state, listed.get(key))))),
+                    Promise.LINEARIZABLE,
+                    "the %d states after '%s' were not %s meanwhile",
+                    limit,
+                    after,
+                    page);
+        });
+    }
+
+    /** Repeats or discards parked work. */
+    CompletableFuture<?> tend(EntityAdmin admin, int limit, boolean discardsAny) {
+        return admin.parked("", limit)
+                .thenCompose(page -> CompletableFuture.allOf(page.values().stream()
+                        .map(work -> {
+                            Optional<Step> unwanted = audit.stepOf(work.command())
+                                    .filter(step -> step.isHopeless() || (discardsAny && step.bug() == 0));
+                            unwanted.ifPresent(audit::onRefusedOrDiscarded);
+                            audit.saw((unwanted.isPresent() ? "discard " : "repeat ") + work.kind());
+                            return unwanted.isPresent() ? admin.discard(work.id()) : admin.repeat(work.id());
+                        })
+                        .toArray(CompletableFuture<?>[]::new)));
+    }
+}

@@ -1,0 +1,140 @@
+package dev.coracle.cli.bank.entities;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.contracts.mutants.KnownFinds;
+import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.contracts.mutants.ProjectCopy;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+/** Plants a bug against each {@link Promise}, and runs seeds until one shows it. */
+class EntityBugsTest {
+    private static final int MAX_SEEDS = 100;
+    private static final List<Path> FOLDERS =
+            List.of(ProjectCopy.mainClasses("entities").get(0), ProjectCopy.testClasses("cli"));
+    private static final List<Mutant> BUGS = List.of(
+            bug(
+                    "an outdated batch is accepted",
+                    Promise.LINEARIZABLE,
+                    "shard/ShardState",
+                    "batch.basis() < head.basis()",
+                    "false"),
+            bug(
+                    "a descending range misses the changes of its command",
+                    Promise.LINEARIZABLE,
+                    "rows/Overlay",
+                    "descending ? -1 : 1",
+                    "1"),
+            bug("a request key is ignored", Promise.ONCE, "leader/CallRunner", "kept != null", "false"),
+            bug(
+                    "a call that throws keeps its changes",
+                    Promise.ATOMIC,
+                    "leader/CallRunner",
+                    "if (answer.problem() == null) {",
+                    "if (true) {"),
+            bug(
+                    "an error of a rule stops its leader",
+                    Promise.ATOMIC,
+                    "rule/RuleRunner",
+                    "catch (Throwable e)",
+                    "catch (RuntimeException e)"),
+            bug(
+                    "a rule may make a request",
+                    Promise.FREE_RULES,
+                    "client/Router",
+                    "RuleScope.refuseRequestInside();",
+                    ""),
+            bug(
+                    "a leader writes a row outside the log",
+                    Promise.EQUAL_ROWS,
+                    "leader/Batcher",
+                    "return Optional.of(batch.toBatch());",
+                    "((dev.coracle.entities.internal.rows.RowStore) applied).write(List.of(new Batch.Write(new byte[] {'k'}, new byte[1]))); return Optional.of(batch.toBatch());"),
+            bug("a cancelled timer runs", Promise.TIMERS, "rule/CommandDraft", "batch.timers.remove(row)", "{}"),
+            bug(
+                    "a message overtakes a parked one",
+                    Promise.MESSAGES,
+                    "leader/JobRunner",
+                    "batch.lines.exists(job.key())",
+                    "false"),
+            bug(
+                    "a refund is sent twice",
+                    Promise.MESSAGES,
+                    "leader/JobRunner",
+                    "refund.ifPresent(batch.outgoing::add);",
+                    "refund.ifPresent(batch.outgoing::add); refund.ifPresent(batch.outgoing::add);"),
+            bug(
+                    "a batch emits only its first event",
+                    Promise.EVENTS,
+                    "shard/ShardState",
+                    ": batch.events())",
+                    ": batch.events().stream().limit(1).toList())"),
+            bug(
+                    "the tables of a deleted entity stay",
+                    Promise.NO_LEFTOVERS,
+                    "work/Chores",
+                    "rows.delete(item.row());",
+                    ""),
+            bug("a copy runs inherited work", Promise.RESTORES, "leader/Batcher", "!turn.isHeld()", "true"));
+
+    private static Mutant bug(String name, Promise rule, String file, String oldText, String newText) {
+        return new Mutant(name, rule.name(), "entities/internal/" + file + ".java", oldText, newText);
+    }
+
+    @Test
+    void eachBugCanBePlantedAndEachPromiseHasOne() {
+        BUGS.forEach(
+                bug -> assertThat(bug.plantIn(ProjectCopy.source(bug.file()))).isNotEmpty());
+        assertThat(BUGS)
+                .extracting(Mutant::rule)
+                .containsAll(Stream.of(Promise.values()).map(Promise::name).toList());
+    }
+
+    @TestFactory
+    @Tag("long")
+    Stream<DynamicTest> isFoundByItsPromise() {
+        KnownFinds known = new KnownFinds("cli");
+        return BUGS.stream()
+                .filter(bug -> KnownFinds.isHunted(bug)
+                        && bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
+                .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> hunt(bug, known)));
+    }
+
+    private static void hunt(Mutant bug, KnownFinds known) throws Exception {
+        long first = known.placeOf(bug).map(Long::valueOf).orElse(1L);
+        try (ProjectCopy copy = copyWith(bug)) {
+            for (long seed = first; seed < first + MAX_SEEDS; seed++) {
+                System.out.println("EntityBugsTest: seed " + seed + " for: " + bug.name());
+                if (String.valueOf(copy.call("cli.bank.entities.EntitySeeds", "failureOf", seed))
+                        .contains(bug.rule() + ": ")) {
+                    assertThat(copy.hasLoadedChanged(bug.className())).isTrue();
+                    known.found(bug, Long.toString(seed));
+                    return;
+                }
+                KnownFinds.beforeSearch(bug);
+            }
+        }
+        throw new AssertionError("no seed shows that " + bug.name());
+    }
+
+    /** All bugs share the framework's classes, which are then compiled only once. */
+    private static ProjectCopy copyWith(Mutant bug) {
+        return new ProjectCopy(
+                FOLDERS,
+                ProjectCopy.compile(FOLDERS, Map.of(bug.file(), bug.plantIn(ProjectCopy.source(bug.file()))))) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                return name.contains(".entities.")
+                        ? super.loadClass(name, resolve)
+                        : getParent().loadClass(name);
+            }
+        };
+    }
+}

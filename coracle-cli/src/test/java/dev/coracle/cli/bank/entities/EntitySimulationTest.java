@@ -1,0 +1,96 @@
+package dev.coracle.cli.bank.entities;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.EntityView;
+import dev.coracle.entities.Table;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.internal.operations.Operation;
+import java.lang.reflect.Method;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class EntitySimulationTest {
+    private static final int MAX_SEEDS = 100;
+
+    private static SeedReport run(long seed, Set<String> seen) {
+        System.out.println("EntitySimulationTest: seed " + seed);
+        return EntitySeeds.run(seed, seen);
+    }
+
+    @Test
+    @Tag("slow")
+    void theBankHasEveryPublicCall() {
+        List<String> called = new ClassFileImporter()
+                .importClasses(EntityBank.class, Customers.class, Rules.class, Look.class).stream()
+                        .flatMap(type -> Stream.concat(
+                                type.getMethodCallsFromSelf().stream()
+                                        .map(call -> call.getTarget().resolveMember()),
+                                type.getMethodReferencesFromSelf().stream()
+                                        .map(call -> call.getTarget().resolveMember())))
+                        .flatMap(Optional::stream)
+                        .map(method -> method.reflect().toString())
+                        .toList();
+        assertThat(Stream.of(
+                                Entities.class,
+                                EntityRef.class,
+                                EntityAdmin.class,
+                                Entity.class,
+                                EntityView.class,
+                                Table.View.class,
+                                Table.Rows.class)
+                        .flatMap(type -> Stream.of(type.getDeclaredMethods()))
+                        .filter(method -> !method.isSynthetic())
+                        .map(Method::toString)
+                        .filter(method -> !called.contains(method)))
+                .isEmpty();
+    }
+
+    @Test
+    @Tag("long")
+    void aSeedRepeatsItsRun() {
+        assertThat(run(2, new HashSet<>())).isEqualTo(run(2, new HashSet<>()));
+    }
+
+    /** {@code RealBankTest} has the operations that these seeds miss. */
+    @Test
+    @Tag("long")
+    void thePromisesHoldInEachCase() {
+        List<String> expected = List.of(
+                "CALL",
+                "TIMER",
+                "MESSAGE",
+                "REFUND",
+                "a full shard",
+                "repeat TIMER",
+                "repeat MESSAGE",
+                "repeat REFUND",
+                "discard MESSAGE",
+                "REFUSED NOT_DONE",
+                "REFUSED RETRY",
+                "APPLICATION NOT_DONE",
+                "TOO_LARGE NOT_DONE",
+                "OVERLOADED RETRY",
+                "DEPLOY",
+                "RECOVER",
+                "SKIP_ENTRY",
+                "RESTORE_GROUP",
+                "RESTORE_COPY");
+        Set<String> seen = new TreeSet<>();
+        for (long seed = Operation.RECOVER.ordinal(); seed <= MAX_SEEDS && !seen.containsAll(expected); seed++) {
+            var unused = run(seed, seen);
+        }
+        assertThat(seen).containsAll(expected);
+    }
+}

@@ -1,0 +1,98 @@
+package dev.coracle.cli.bank.entities;
+
+import dev.coracle.World;
+import dev.coracle.testkit.internal.operations.Backup;
+import dev.coracle.testkit.internal.operations.Change;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Follows the shards through the operator's changes. Guarded by the {@link Audit}. */
+final class Lives {
+    /** What a backup must have, and whether its shards must agree about their messages. */
+    private record Contents(Map<Life, Past> pasts, boolean agrees) {}
+
+    final Past empty = new Past();
+    final List<Life> all = new ArrayList<>();
+    final Map<String, Life> current = new TreeMap<>();
+    private final Map<Long, Life> byCluster = new HashMap<>();
+    private final Map<String, Change> changes = new HashMap<>();
+    private final Map<Backup, Contents> backups = new HashMap<>();
+    private int restores;
+
+    Life of(World.Replica replica) {
+        return byCluster.computeIfAbsent(replica.clusterId(), id -> begin(replica));
+    }
+
+    private Life begin(World.Replica replica) {
+        Life life = new Life(replica, changes.getOrDefault(replica.group(), new Change.Creation()), empty);
+        Life before = current.get(life.name);
+        all.add(life);
+        if (life.origin instanceof Change.Recovery recovery) {
+            life.inherited = before.upTo(recovery.commit());
+            life.moment = life;
+        } else if (before != null && before.key > life.key) {
+            // A host has learnt late of a restore that was repeated since.
+            return life;
+        } else if (life.origin instanceof Change.Restore restore) {
+            Contents contents = backups.get(restore.backup());
+            contents.pasts.forEach((source, past) -> {
+                if (source.name.equals(restore.source())) {
+                    life.inherited = past;
+                }
+            });
+            life.isHeldCopy = !restore.publishes() && !restore.source().equals(life.name);
+            life.moment = contents.agrees && restore.isOfAll() ? restores : life;
+        }
+        current.put(life.name, life);
+        return life;
+    }
+
+    boolean isCurrent(Life life) {
+        return life.equals(current.get(life.name));
+    }
+
+    Stream<Life> named(String name) {
+        return all.stream().filter(life -> life.name.equals(name));
+    }
+
+    void beforeChange(String name, Change change) {
+        changes.put(name, change);
+        if (change instanceof Change.Restore restore && restore.isOfAll()) {
+            restores++;
+        }
+    }
+
+    void afterChange(String name) {
+        changes.remove(name);
+        named(name).forEach(life -> life.hasEnded = !isCurrent(life));
+    }
+
+    void beforeBackup(Backup backup) {
+        backups.put(
+                backup,
+                new Contents(
+                        current.values().stream().collect(Collectors.toMap(life -> life, Life::latest)),
+                        backup.isOfOneMoment() && allAgree()));
+    }
+
+    void afterBackup(Backup backup) {
+        Contents contents = backups.get(backup);
+        contents.pasts.keySet().removeIf(life -> changes.containsKey(life.name) || !isCurrent(life));
+        backups.put(backup, new Contents(contents.pasts, contents.agrees && allAgree()));
+    }
+
+    private boolean allAgree() {
+        return current.values().stream().allMatch(life -> life.moment == null);
+    }
+
+    void onClusterLost() {
+        all.forEach(life -> life.hasEnded = true);
+        current.clear();
+        byCluster.clear();
+    }
+}

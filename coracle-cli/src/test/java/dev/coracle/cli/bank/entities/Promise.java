@@ -1,0 +1,25 @@
+package dev.coracle.cli.bank.entities;
+
+/** What entities promise. Each finding begins with one. */
+enum Promise {
+    /** Results, refusals and reads fit the order of the log, and a failure's certainty is true. */
+    LINEARIZABLE,
+    /** A call counts once, and a repetition with its request key gets the first answer. */
+    ONCE,
+    /** A command's rows and effects count together or not at all, and what it throws stops no replica. */
+    ATOMIC,
+    /** A rule may differ in each run and release, and cannot make requests. */
+    FREE_RULES,
+    /** All replicas have the same rows after the same entry. */
+    EQUAL_ROWS,
+    /** A timer counts once and not early, unless it is cancelled, replaced or deleted. */
+    TIMERS,
+    /** A message counts once and in its order, or else its refund does. */
+    MESSAGES,
+    /** Each event arrives, under one id. */
+    EVENTS,
+    /** A restore or a recovery keeps what it says, and a copy waits for its release. */
+    RESTORES,
+    /** Work that is done and entities that are deleted leave no rows. */
+    NO_LEFTOVERS
+}

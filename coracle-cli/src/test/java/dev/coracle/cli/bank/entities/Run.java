@@ -1,0 +1,38 @@
+package dev.coracle.cli.bank.entities;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** What a rule has done in one attempt, which may be discarded. */
+final class Run {
+    final long id;
+    final Step step;
+    final String key;
+    final Instant now;
+    final Life author;
+
+    /** Repeats its writes on a model, and compares its reads with that. */
+    final List<Consumer<Model>> script = new ArrayList<>();
+
+    final List<Mail> mail = new ArrayList<>();
+    boolean emits;
+    boolean hasSucceeded;
+
+    /** That of its batch; 0 until a replica has applied it. */
+    long index;
+
+    Run(long id, Step step, String key, Instant now, Life author) {
+        this.id = id;
+        this.step = step;
+        this.key = key;
+        this.now = now;
+        this.author = author;
+    }
+
+    @Override
+    public String toString() {
+        return "run " + id + " of " + step + " on " + key + " in " + author;
+    }
+}

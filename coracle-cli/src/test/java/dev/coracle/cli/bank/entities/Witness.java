@@ -1,0 +1,194 @@
+package dev.coracle.cli.bank.entities;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
+import dev.coracle.World;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Head;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.entities.internal.shard.ShardMachine;
+import dev.coracle.testkit.internal.base.BugException;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/** Stands between the framework and one replica, on the heap or on disk. It tells the audit what that applies, and adds faults. */
+final class Witness implements InvocationHandler {
+    /** A query for this key makes the leader look for leftover rows. */
+    static final String SEARCH = "search";
+
+    private static final int ENTRIES_PER_DIGEST = 16;
+
+    private final ShardMachine shard;
+    private final Audit audit;
+    private final Function<Life, Rules> deployed;
+    private Rules rules;
+
+    /** Null in a cluster that only tries a release. */
+    private Life life;
+
+    private Past past;
+    private Batch lastBatch;
+    private boolean isDamaged;
+
+    Witness(ShardMachine shard, Audit audit, Function<Life, Rules> deployed) {
+        this.shard = shard;
+        this.audit = audit;
+        this.deployed = deployed;
+        rules = deployed.apply(null);
+        past = audit.lives.empty;
+    }
+
+    ShardMachine machine() {
+        Class<?>[] types = Stream.<Class<?>>of(ShardMachine.class, DiskStateMachine.class)
+                .filter(type -> type.isInstance(shard))
+                .toArray(Class<?>[]::new);
+        return (ShardMachine) Proxy.newProxyInstance(Witness.class.getClassLoader(), types, this);
+    }
+
+    void onStart(World.Replica replica, boolean damaged) {
+        life = audit.lifeOf(replica);
+        rules = deployed.apply(life);
+        isDamaged = damaged;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        String name = method.getName();
+        boolean loads = name.equals("restore") || name.equals("open");
+        if (name.equals("decide")) {
+            return decide((DecidingStateMachine.Turn<Input, Answer>) arguments[0]);
+        } else if (loads && isDamaged) {
+            throw new IOException("the test has damaged this replica");
+        } else if (name.equals("apply")
+                && arguments[0] instanceof Letter letter
+                && letter.reason() == null
+                && Mail.of(letter).step().bug() > rules.release().fixedBugs()) {
+            // No rule can stop a replica, so this stands for a bug of the library.
+            throw new BugException();
+        }
+        Object result;
+        try {
+            result = method.invoke(shard, arguments);
+        } catch (InvocationTargetException e) {
+            audit.require(
+                    !name.equals("apply") || e.getCause() instanceof CommandRefusedException,
+                    Promise.ATOMIC,
+                    "%s stops: %s",
+                    life,
+                    e.getCause());
+            throw e.getCause();
+        }
+        if (life != null) {
+            after(name, arguments);
+        }
+        return result;
+    }
+
+    private void after(String method, Object[] arguments) {
+        switch (method) {
+            case "restore", "open" -> past = audit.onLoaded(life, index(), digest());
+            case "snapshot", "checkpoint" -> audit.onRows(life, past, index(), digest());
+            case "apply" -> {
+                past = audit.onApplied(life, past, (Input) arguments[0], index());
+                lastBatch = arguments[0] instanceof Batch batch ? batch : lastBatch;
+                if (index() % ENTRIES_PER_DIGEST == 0) {
+                    audit.onRows(life, past, index(), digest());
+                }
+            }
+            case "queryAsync" -> {
+                if (arguments[0] instanceof Input.Find find && find.key().equals(SEARCH)) {
+                    life.leftovers = leftovers();
+                }
+            }
+            default -> {}
+        }
+    }
+
+    /** Faults alone would rarely outdate a batch, so some are replaced by one that is. */
+    private Optional<Input> decide(DecidingStateMachine.Turn<Input, Answer> turn) {
+        if (life != null) {
+            audit.onTurn(life, index());
+        }
+        if (turn.roomBytes() == 0 && turn.hasReceivedTooMuch()) {
+            audit.saw("a full shard");
+        }
+        Rules.CURRENT.set(rules);
+        try {
+            return shard.decide(turn)
+                    .map(batch -> lastBatch != null && rules.random().nextInt(50) == 0 ? lastBatch : batch);
+        } catch (RuntimeException | StackOverflowError e) {
+            audit.require(false, Promise.ATOMIC, "%s stops: %s", life, Texts.describe(e));
+            throw e;
+        } finally {
+            Rules.CURRENT.remove();
+        }
+    }
+
+    private long index() {
+        Head head = shard.state().head();
+        return Math.max(head.basis(), head.receivedIndex());
+    }
+
+    private long digest() {
+        long[] digest = {0};
+        CRC32C checksum = new CRC32C();
+        scan((key, value) -> {
+            checksum.update(key);
+            checksum.update(value);
+            digest[0] = 31 * digest[0] + checksum.getValue();
+        });
+        return digest[0];
+    }
+
+    private List<String> leftovers() {
+        List<String> found = new ArrayList<>();
+        scan((key, value) -> {
+            if (!isNeededAtRest(key, value)) {
+                found.add((char) key[0] + " " + HexFormat.of().formatHex(key));
+            }
+        });
+        return found;
+    }
+
+    private boolean isNeededAtRest(byte[] key, byte[] value) {
+        return switch (key[0]) {
+            case RowKeys.STATE, RowKeys.KEPT -> true;
+            case RowKeys.CHORES -> value[0] == RowKeys.KEPT;
+            case RowKeys.OWNED -> {
+                Stored.State owner = ShardAccess.rowsOf(shard).get(RowKeys.state(RowKeys.entityOf(key)), Stored.STATE);
+                yield owner != null && owner.incarnation() == RowKeys.numberOf(key) && !RowKeys.isTimer(key);
+            }
+            default ->
+                Arrays.equals(key, RowKeys.head())
+                        && shard.receivedBytes() == 0
+                        && shard.storedWork().waitingMessages() == 0;
+        };
+    }
+
+    private void scan(BiConsumer<byte[], byte[]> visitor) {
+        ShardAccess.rowsOf(shard).scan(new byte[] {0}, new byte[] {-1}, false, (key, value) -> {
+            visitor.accept(key, value);
+            return true;
+        });
+    }
+}
