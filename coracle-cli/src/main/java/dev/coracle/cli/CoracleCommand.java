@@ -11,8 +11,9 @@ import picocli.CommandLine.Spec;
         name = "coracle",
         header = {
             "Coracle is Raft for Java. It gives your processes shared locks, elections, maps",
-            "and counters, without a separate server. It also replicates state machines of",
-            "your own, with shards, timers and events.",
+            "and counters, without a separate server. It also replicates your own service,",
+            "as entities in ordinary Java or as a state machine, with shards, timers and",
+            "events.",
             "",
         },
         description = {
