@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Hears of each request of this process, for traces. {@code RequestObservations} in {@code coracle-metrics} implements it with
  * Micrometer. It learns none of the application's data, such as commands, keys, names of locks or texts of refusals.
  *
- * <p>No method may block. What one throws is logged once, and does not affect the request.
+ * <p>No method may block, since it may run on a thread that all groups share. What one throws is logged once, and does not affect the request.
  */
 @FunctionalInterface
 public interface RequestObserver {

@@ -45,7 +45,7 @@ final class RealPools implements World.Pools {
                 group,
                 reserved,
                 task -> pools.execute(Kind.CALLBACK, task),
-                task -> pools.execute(reserved ? Kind.RESERVED : Kind.APPLY, task));
+                task -> pools.execute(reserved ? Kind.CODEC : Kind.APPLY, task));
     }
 
     @Override

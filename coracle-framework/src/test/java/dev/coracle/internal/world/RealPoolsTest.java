@@ -142,4 +142,15 @@ class RealPoolsTest {
         assertThat(order).isEqualTo(IntStream.range(0, 100).boxed().toList());
         assertThat(errors).singleElement().isInstanceOf(OutOfMemoryError.class);
     }
+
+    @Test
+    void codecsOfAGroupWithItsOwnApplierShareNoThreadsWithTimersOrMachines() {
+        try (World.Pools pools = new RealThreads().share("pooled", System::nanoTime, error -> {})) {
+            Thread thread = CompletableFuture.supplyAsync(
+                            Thread::currentThread, pools.forGroup("a", true).codecs())
+                    .join();
+
+            assertThat(thread.getName()).startsWith("coracle-codec");
+        }
+    }
 }

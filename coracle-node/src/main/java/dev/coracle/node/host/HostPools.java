@@ -38,6 +38,8 @@ public final class HostPools implements AutoCloseable {
         SLOW(3, MAX_THREADS),
         /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
         RESERVED(2, 64),
+        /** The codecs and checks of groups with appliers of their own, which must neither wait for other machines nor stop timers. */
+        CODEC(2, MAX_THREADS),
 
         /** The callbacks of futures. */
         CALLBACK(2, 256);

@@ -8,6 +8,7 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.NodeConfig;
+import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StateMachine;
@@ -16,6 +17,7 @@ import dev.coracle.node.Transport;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.InputStream;
@@ -349,5 +351,27 @@ class HostAgentsTest {
         assertThat(events).containsExactly("a failed");
         group.hosted.close();
         assertThat(events).containsExactly("a failed", "a closes");
+    }
+
+    @Test
+    void aFollowerIsReadyAsSoonAsItHasAppliedWhatIsCommitted() {
+        Group group = new Group("a", 1L, 2L, 3L);
+        List<Entry> entries = List.of(Entry.normal(new byte[1]).at(1, 1));
+        group.node.inbound().offer(0, new Message.Append(2, 1, 1, 0, 0, entries, 1));
+        run();
+        events.clear();
+
+        group.node.status(FAR, new Reply<>() {
+            @Override
+            public void done(NodeStatus status) {
+                events.add(status.unreadyReason());
+            }
+
+            @Override
+            public void failed(Failure failure) {}
+        });
+        run();
+
+        assertThat(events).containsExactly("");
     }
 }

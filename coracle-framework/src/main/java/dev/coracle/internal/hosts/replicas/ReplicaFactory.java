@@ -112,7 +112,8 @@ public final class ReplicaFactory {
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
-        World.Threads shared = pools.forGroup("callbacks", false);
+        // All groups use these, also those that must not wait for the pool of the state machines.
+        World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new Peers(
                 Sender.of(rootGroup.node(), timer, rootResources.timing, host.repeatLostQueries, shared.codecs()),

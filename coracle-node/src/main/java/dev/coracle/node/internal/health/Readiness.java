@@ -99,6 +99,11 @@ public final class Readiness {
         }
     }
 
+    /** Tells whether the node had caught up at the last {@link #update}. */
+    public boolean hasCaughtUp() {
+        return caughtUp;
+    }
+
     private boolean isOverdue() {
         // A node that receives no entries at all probably needs a snapshot, so it is given less time before it counts
         // as behind.

@@ -372,6 +372,7 @@ public final class Loop extends NodeAgent {
         }
         readsAtIndex.queueReached();
         nodeState.publish();
+        readiness.update();
         rareWork += planCollection();
         // Wake the state machine's thread first, so that it works while the messages are being sent.
         applier.feed();
@@ -387,7 +388,6 @@ public final class Loop extends NodeAgent {
         if (shares.areLimited() && ticks.now() != tickBefore) {
             returnUnusedMemory();
         }
-        readiness.update();
         peers.update();
         if (sharesThread && nodeState.isLeader()) {
             ticks.restAsLeader();
@@ -405,8 +405,11 @@ public final class Loop extends NodeAgent {
 
     /** Decides about {@link #collectsLater}. Returns 1 if the applier may have just finished something without a signal. */
     private int planCollection() {
-        boolean later =
-                sharesThread && hasSpareBytes && applier.lastIndex() == core.committed() && applier.holdsLittle();
+        boolean later = sharesThread
+                && hasSpareBytes
+                && readiness.hasCaughtUp()
+                && applier.lastIndex() == core.committed()
+                && applier.holdsLittle();
         if (later == collectsLater) {
             return 0;
         }

@@ -295,6 +295,8 @@ public final class GrowingPool extends AgentPool {
             synchronized (lock) {
                 if (worker != null && workers.remove(worker)) {
                     arriving--;
+                    // No idle worker was woken while this one was expected.
+                    dispatchReady();
                 }
             }
             if (!startFailed) {

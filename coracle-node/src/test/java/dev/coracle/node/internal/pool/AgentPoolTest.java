@@ -46,6 +46,7 @@ class AgentPoolTest {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Probe> probes = new ArrayList<>();
     private final AtomicInteger failingStarts = new AtomicInteger();
+    private volatile Runnable inFailingStart = () -> {};
 
     /** Agents block on this until the test opens it. */
     private final CompletableFuture<Boolean> gate = new CompletableFuture<>();
@@ -130,6 +131,7 @@ class AgentPoolTest {
             @Override
             public synchronized void start() {
                 if (failingStarts.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+                    inFailingStart.run();
                     throw new OutOfMemoryError("unable to create native thread");
                 }
                 super.start();
@@ -331,6 +333,24 @@ class AgentPoolTest {
         handle.awaitEnd();
         assertThat(events).containsExactly("agent");
         assertThat(failing.calls).hasValue(1);
+    }
+
+    @Test
+    void anIdleWorkerStandsInForOneThatCannotStart() {
+        startGrowing(2, 2);
+        Thread worker = blocker().add().awaitCalls(1).handle.runner();
+        CompletableFuture<Boolean> ran = new CompletableFuture<>();
+        GrowingPool growing = (GrowingPool) pool;
+        inFailingStart = () -> {
+            gate.complete(true);
+            await(() -> LockSupport.getBlocker(worker) == pool);
+            growing.execute(() -> ran.complete(true));
+        };
+        failingStarts.set(1);
+
+        growing.execute(() -> {});
+
+        await(ran::isDone);
     }
 
     @Test
