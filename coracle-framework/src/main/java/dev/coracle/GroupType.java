@@ -210,6 +210,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     /**
      * Names a further codec whose bytes the groups keep, so that its types are checked at a start like those of the {@link #stateCodec}.
      *
+     * <p>A type with such codecs also remembers what was removed from its records, and refuses anything else in that place.
+     *
      * @param role identifies it in later versions and in errors, such as {@code bookings}
      */
     public GroupType<C, R, S> namedCodec(String role, Codec<?> value) {

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * @param <S> the state
  */
 public interface Entities<S> {
-    /** An entity's key breaks the rules. Keys often come from an application's callers, who may be shown the text. */
+    /** The key of an entity or a row, or a timer's name, breaks the rules. Inside a rule, this becomes the cause of the call's failure. Keys often come from an application's callers, who may be shown the text. */
     final class InvalidKeyException extends IllegalArgumentException {
         private static final long serialVersionUID = 1L;
 

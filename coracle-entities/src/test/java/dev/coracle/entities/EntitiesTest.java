@@ -10,7 +10,9 @@ import static dev.coracle.entities.Account.rule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.Codec;
 import dev.coracle.effects.Once;
+import dev.coracle.effects.Topic;
 import dev.coracle.entities.Account.Book;
 import dev.coracle.entities.Account.Bookings;
 import dev.coracle.entities.Account.Open;
@@ -231,5 +233,68 @@ class EntitiesTest {
                                 "TOO_LARGE NOT_DONE the command's rows")
                 .forEach((code, text) ->
                         assertThat(outcome(ann.call(rule(code)))).contains(text));
+    }
+
+    @Test
+    void anInvalidKeyInARuleIsTheCallersMistakeButParksATimer() {
+        for (Run bad : List.of(
+                rule(account -> account.send(TYPE, "", new Book(1))),
+                rule(account -> account.table(NOTES).get("k".repeat(257))),
+                rule(account -> account.cancel("\ud800")))) {
+            assertThatThrownBy(ann.call(bad)::join).hasRootCauseInstanceOf(Entities.InvalidKeyException.class);
+            run(account -> account.schedule(bad.toString(), account.now(), bad));
+        }
+        assertThat(parked()).hasSize(3);
+    }
+
+    record Cart(List<String> items) {
+        static final Table<Long, Cart> SAVED = Table.of("saved", Long.class, Cart.class);
+        static final EntityType<Cart> CARTS =
+                EntityType.of("carts", Cart.class, Request.class).tables(SAVED);
+
+        Cart {
+            if (items.size() > 1) {
+                throw new Refusal("full", "too many items");
+            }
+        }
+
+        sealed interface Request {}
+
+        record Overfill(String where, Cart cart) implements Request, Command<Cart, Void> {
+            @Override
+            public Void run(Entity<Cart> entity) {
+                entity.set(cart);
+                cart.items.add("more");
+                switch (where) {
+                    case "state" -> entity.set(cart);
+                    case "row" -> entity.table(SAVED).put(1L, cart);
+                    case "timer" -> entity.schedule("t", entity.now(), this);
+                    case "message" -> entity.send(CARTS, "b", this);
+                    default -> entity.emit(Topic.of("carts", Codec.records(Cart.class)), cart);
+                }
+                return null;
+            }
+        }
+    }
+
+    @Test
+    void aValueThatCouldNotBeReadAgainIsNotStored() {
+        var carts = TestEntities.of(Cart.CARTS).entities(Cart.CARTS);
+        for (String where : List.of("state", "row", "timer", "message", "event")) {
+            assertThat(outcome(carts.of("a").call(new Cart.Overfill(where, new Cart(List.of("rope"))))))
+                    .contains("APPLICATION NOT_DONE", "could not be read again", "too many items");
+        }
+        assertThat(carts.list("", 1).join().keys()).isEmpty();
+    }
+
+    @Test
+    void anEventKeepsTheBytesThatItHadWhenItWasEmitted() {
+        Topic<byte[]> raw = Topic.of("raw", Codec.of(bytes -> bytes, bytes -> bytes));
+        run(account -> {
+            byte[] buffer = {1};
+            account.emit(raw, buffer);
+            buffer[0] = 2;
+        });
+        assertThat(bank.events(raw)).containsExactly(new byte[] {1});
     }
 }

@@ -182,4 +182,13 @@ class RealHostsTest {
         assertThat(accounts.of("ann").find().join()).contains(new Account(1));
         assertThat(client.delete("copy").join()).isTrue();
     }
+
+    @Test
+    void aRemovedTableCannotComeBackWithOtherRows() throws Exception {
+        var bare = EntityType.of("accounts", Account.class, Account.Op.class);
+        hosts[0].close();
+        start(0, bare).close();
+        assertThatThrownBy(() -> start(0, bare.tables(Table.of("notes", String.class, Long.class))))
+                .hasMessageContaining("the row of notes changed from String to Long");
+    }
 }

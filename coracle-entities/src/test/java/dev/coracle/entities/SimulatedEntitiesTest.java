@@ -211,7 +211,7 @@ class SimulatedEntitiesTest {
             assertThat(hosts.host(host).status(SHARD).orElseThrow().warnings())
                     .anyMatch(text -> text.contains("running a command that is not in the log"));
         }
-        assertThat(on(last).of("ann").query(new Bookings()).join()).containsExactly(1L, 2L);
+        assertThat(on(last).of("ann").query(new Bookings()).join()).containsExactly(1L);
         assertThat(hosts.host(last).status(SHARD).orElseThrow().warnings())
                 .anyMatch(text -> text.contains("are parked: 1"));
         restart(hung.get(0));
@@ -225,6 +225,25 @@ class SimulatedEntitiesTest {
         EntityAdmin.of(hosts.host(0), "accounts").repeat(parked(0).get(0).id()).join();
         hosts.run(Duration.ofSeconds(1));
         assertThat(total()).isEqualTo(7);
+    }
+
+    @Test
+    void furtherJobsWithTheSameBugSpareTheLastReplica() {
+        start(10, 1);
+        Run bad = hanging();
+        on(0).of("ann")
+                .call(rule(account -> List.of("a", "b")
+                        .forEach(name -> account.schedule(name, account.now().plusMillis(50), bad))))
+                .join();
+        hosts.run(Duration.ofSeconds(8));
+        on(0).of("ann").call(rule(account -> account.send(TYPE, "bob", bad))).join();
+        hosts.run(Duration.ofSeconds(1));
+        assertThat(hung).hasSize(2);
+
+        bad.deploy(account -> account.send(TYPE, "ann", new Book(1)));
+        hung.forEach(this::restart);
+        hosts.run(Duration.ofSeconds(8));
+        assertThat(total()).isEqualTo(3);
     }
 
     @Test

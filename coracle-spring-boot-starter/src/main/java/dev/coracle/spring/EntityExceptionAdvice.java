@@ -15,9 +15,23 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
  */
 @ControllerAdvice
 final class EntityExceptionAdvice extends RaftExceptionAdvice {
+    /** Only its text tells this fault of a rule from a conflict. */
+    private static final String HUNG_CALL = "the call has hung";
+
     @Override
     ProblemDetail report(RaftException failure) {
-        return failure.getCause() instanceof Refusal refusal ? problemOf(refusal) : super.report(failure);
+        if (failure.getCause() instanceof Refusal refusal) {
+            return problemOf(refusal);
+        }
+        if (failure.getCause() instanceof Entities.InvalidKeyException invalid) {
+            return badRequest(invalid);
+        }
+        ProblemDetail problem = super.report(failure);
+        if (failure.certainty() == RaftException.Certainty.NOT_DONE
+                && String.valueOf(failure.getMessage()).startsWith(HUNG_CALL)) {
+            problem.setStatus(500);
+        }
+        return problem;
     }
 
     /** Answers a refusal that the controller has thrown, or a command's constructor. */

@@ -42,6 +42,7 @@ class EntitiesAutoConfigurationTest {
         public String run(Entity<String> note) {
             switch (text) {
                 case "read" -> note.state();
+                case "send" -> note.send(NOTES, "", this);
                 case "refuse" -> throw new Refusal("rude", "be polite");
                 case "throw" -> throw new IllegalStateException("secret");
                 default -> note.create(text);
@@ -251,6 +252,7 @@ class EntitiesAutoConfigurationTest {
             /write?key=a&text=       | 422 | "code":"empty"
             /write?key=a&text=throw  | 500 | "kind":"APPLICATION"
             /write?key=LONG&text=x   | 400 | 257 bytes
+            /write?key=a&text=send   | 400 | 0 bytes
             /list?after=LONG         | 400 | 257 bytes
             """)
     void aFailureHasItsStatusAndOnlyAnExceptionIsLogged(String path, int status, String part) throws Exception {
@@ -267,5 +269,16 @@ class EntitiesAutoConfigurationTest {
             assertThat(answer.getContentAsString()).contains(part).doesNotContain("secret", "Exception");
             assertThat(warnings.lines.isEmpty()).isEqualTo(status != 500);
         }
+    }
+
+    @Test
+    void aCommandThatHangsIsAFaultOfTheServer() {
+        var hung = new RaftException(
+                RaftException.Kind.REFUSED,
+                RaftException.Certainty.NOT_DONE,
+                null,
+                "the call has hung the state machine",
+                null);
+        assertThat(new EntityExceptionAdvice().report(hung).getStatus()).isEqualTo(500);
     }
 }

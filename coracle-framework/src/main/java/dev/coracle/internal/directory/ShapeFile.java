@@ -5,6 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.records.ShapeChanges;
+import dev.coracle.internal.records.ShapeUnion;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -76,6 +77,12 @@ public final class ShapeFile {
             }
             if (stored != null && directory.holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
+                if (!settings.namedCodecs.isEmpty()) {
+                    // No start decodes their values, so none finds out whether a removed part is in use.
+                    Shape union = ShapeUnion.of(stored, shape);
+                    changed = union.equals(stored) ? null : union;
+                    return;
+                }
                 beforeRollback = ShapeChanges.removesAny(stored, shape) ? stored : null;
             }
         } catch (IOException e) {

@@ -80,6 +80,10 @@ public final class ShapeChanges {
             int position = oldNames.indexOf(part.name());
             if (position >= 0 && position != i) {
                 changes.add(new Change(where + " moved from position " + (position + 1) + " to " + (i + 1), true));
+            } else if (position < 0
+                    && i < oldNames.size()
+                    && old.parts().get(i).name().startsWith(ShapeUnion.REMOVED)) {
+                changes.add(new Change(where + " is in the place of the removed " + oldNames.get(i), false));
             } else if (i < oldNames.size()) {
                 compare(where, old.parts().get(i), part);
             }
@@ -98,13 +102,15 @@ public final class ShapeChanges {
     }
 
     private static List<String> namesOnlyIn(Shape.Type type, Shape.Type other) {
-        List<String> names = new ArrayList<>(names(type.parts()));
-        names.removeAll(names(other.parts()));
-        return names;
+        List<String> others = names(other.parts());
+        return type.parts().stream()
+                .map(Shape.Part::name)
+                .filter(name -> !name.startsWith(ShapeUnion.REMOVED) && !others.contains(name))
+                .toList();
     }
 
     private static List<String> names(List<Shape.Part> parts) {
-        return parts.stream().map(Shape.Part::name).toList();
+        return parts.stream().map(ShapeUnion::plainName).toList();
     }
 
     private static String text(Shape.Type type) {

@@ -49,7 +49,7 @@ public sealed interface Input
     /** Gives a {@link Listing} of states. */
     record ListStates(String after, int limit, int shape) implements Input {
         public ListStates {
-            Texts.entityKey("after", after, 0);
+            Texts.checkKey("after", after, 0);
             Texts.checkLimit(limit);
         }
     }

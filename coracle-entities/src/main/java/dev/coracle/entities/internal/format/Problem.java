@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.RaftException;
+import dev.coracle.entities.Entities;
 import dev.coracle.entities.Refusal;
 import java.util.Objects;
 
@@ -14,7 +15,8 @@ public record Problem(Kind kind, String code, String text) {
         REFUSED,
         THREW,
         TOO_LARGE,
-        UNDECODABLE
+        UNDECODABLE,
+        INVALID_KEY
     }
 
     public Problem {
@@ -43,7 +45,7 @@ public record Problem(Kind kind, String code, String text) {
     /** What the caller gets. */
     public RaftException exception() {
         RaftException.Kind told = switch (kind) {
-            case REFUSED, UNDECODABLE -> RaftException.Kind.REFUSED;
+            case REFUSED, UNDECODABLE, INVALID_KEY -> RaftException.Kind.REFUSED;
             case THREW -> RaftException.Kind.APPLICATION;
             case TOO_LARGE -> RaftException.Kind.TOO_LARGE;
         };
@@ -52,7 +54,7 @@ public record Problem(Kind kind, String code, String text) {
                 kind == Kind.UNDECODABLE ? RaftException.Certainty.RETRY : RaftException.Certainty.NOT_DONE,
                 null,
                 text,
-                isRefusal() ? refusal() : null);
+                isRefusal() ? refusal() : kind == Kind.INVALID_KEY ? new Entities.InvalidKeyException(text) : null);
     }
 
     @Override

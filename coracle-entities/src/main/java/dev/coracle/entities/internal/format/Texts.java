@@ -27,16 +27,8 @@ public final class Texts {
     }
 
     public static String entityKey(String key) {
-        return entityKey("key", key, 1);
-    }
-
-    static String entityKey(String field, String key, int minBytes) {
-        try {
-            checkKey(field, key, minBytes);
-            return key;
-        } catch (IllegalArgumentException e) {
-            throw new Entities.InvalidKeyException(String.valueOf(e.getMessage()));
-        }
+        checkKey("key", key, 1);
+        return key;
     }
 
     public static void checkKey(String field, String key, int minBytes) {
@@ -45,12 +37,12 @@ public final class Texts {
         }
         byte[] bytes = key.getBytes(UTF_8);
         if (bytes.length < minBytes || bytes.length > MAX_KEY_BYTES) {
-            throw new IllegalArgumentException(
+            throw new Entities.InvalidKeyException(
                     field + ": " + quoted(key) + " has " + bytes.length + " bytes, must have " + minBytes + " to "
                             + MAX_KEY_BYTES + "; use an id, or a hash of a longer text");
         }
         if (!new String(bytes, UTF_8).equals(key)) {
-            throw new IllegalArgumentException(
+            throw new Entities.InvalidKeyException(
                     field + ": " + quoted(key) + " has half of a surrogate pair, and must be valid Unicode");
         }
     }

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public final class Batcher {
     /** The most steps of each kind in a batch. */
     static final int MAX_ROUNDS = 512;
+
+    /** How often a leader that holds its jobs looks for the replies of the other replicas. */
+    private static final long HOLD_MILLIS = 50;
 
     private final Schema<?> schema;
     private final String group;
@@ -46,14 +50,18 @@ public final class Batcher {
         CallRunner calls = new CallRunner(
                 turn, batch, rules, new AdminRequests(schema, group, batch, queue, rules), schema.keyTime());
         List<BooleanSupplier> sources = new ArrayList<>(List.of(calls::step, batch.chores::step));
+        boolean holdsJobs = false;
         if (!turn.isHeld()) {
             if (suspects == null || suspects.term != turn.term()) {
                 suspects = new Suspects(turn.term(), head, batch.nowMillis);
             }
             JobRunner jobs = new JobRunner(turn, batch, queue, rules, suspects);
             jobs.resolveMark();
-            for (Job.Lane lane : Job.Lane.values()) {
-                sources.add(() -> jobs.step(lane));
+            holdsJobs = suspects.holdsAllJobs(turn);
+            if (!holdsJobs) {
+                for (Job.Lane lane : Job.Lane.values()) {
+                    sources.add(() -> jobs.step(lane));
+                }
             }
         }
         Collections.rotate(sources, turns++);
@@ -65,7 +73,8 @@ public final class Batcher {
         if (calls.hasAnswered || batch.hasChanges()) {
             return Optional.of(batch.toBatch());
         }
-        batch.nextDueMillis().ifPresent(time -> turn.wakeAt(Instant.ofEpochMilli(time)));
+        OptionalLong wakeMillis = holdsJobs ? OptionalLong.of(batch.nowMillis + HOLD_MILLIS) : batch.nextDueMillis();
+        wakeMillis.ifPresent(time -> turn.wakeAt(Instant.ofEpochMilli(time)));
         return Optional.empty();
     }
 

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.RowKeys;
 import java.util.EnumMap;
@@ -25,12 +26,21 @@ final class Suspects {
     final long term;
     private final Head inherited;
     private final long dueByMillis;
+    private boolean awaitsMajority;
     private final Map<Job.Lane, OfLane> lanes = new EnumMap<>(Job.Lane.class);
 
     Suspects(long term, Head inherited, long nowMillis) {
         this.term = term;
         this.inherited = inherited;
         dueByMillis = nowMillis + CLOCK_MARGIN_MILLIS;
+        awaitsMajority =
+                inherited.progress().mark() != null || inherited.progress().parked() > 0;
+    }
+
+    /** A rule that has hung leaders in one job is likely to do so in the next. The replicas that are left must stay able to answer calls. */
+    boolean holdsAllJobs(DecidingStateMachine.Turn<?, ?> turn) {
+        awaitsMajority = awaitsMajority && turn.respondingPart() <= 0.5;
+        return awaitsMajority;
     }
 
     boolean includes(Job job) {

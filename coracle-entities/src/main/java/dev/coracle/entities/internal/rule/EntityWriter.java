@@ -13,6 +13,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.Texts;
 import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.Values;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -44,7 +45,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public void set(S state) {
-        byte[] value = schema.states().encode(Objects.requireNonNull(state, "state"));
+        byte[] value = schema.states().encodeReadable(Objects.requireNonNull(state, "state"));
         Stored.State next = new Stored.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
         draft.add(new Batch.Write(RowKeys.state(key()), Stored.STATE.encode(next)));
         setStored(next);
@@ -77,7 +78,9 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public <T> void emit(Topic<T> topic, T event) {
         scope.requireInside();
-        draft.add(new Batch.Emit(topic.name(), topic.codec().encode(event)));
+        // The application's codec may return an array that it uses again.
+        byte[] bytes = topic.codec().encode(event).clone();
+        draft.add(new Batch.Emit(topic.name(), Values.requireReadable("event", topic.codec(), bytes)));
     }
 
     @Override
@@ -87,7 +90,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         draft.schedule(
                 timerRow(name),
                 due.plusNanos(999_999).toEpochMilli(),
-                schema.requests().encode(command));
+                schema.requests().encodeReadable(command));
     }
 
     @Override
@@ -109,7 +112,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public <T> void send(EntityType<T> type, String key, Command<T, ?> command, Command<S, ?> refund) {
-        post(type, key, command, schema.requests().encode(refund));
+        post(type, key, command, schema.requests().encodeReadable(refund));
     }
 
     private <T> void post(EntityType<T> type, String to, Command<T, ?> command, byte @Nullable [] refund) {
@@ -117,7 +120,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         boolean isOwnType = type.name().equals(schema.name());
         Letter letter = new Letter(
                 to,
-                Schema.of(type).requests().encode(command),
+                Schema.of(type).requests().encodeReadable(command),
                 key(),
                 schema.name(),
                 isOwnType ? "" : ownShards,

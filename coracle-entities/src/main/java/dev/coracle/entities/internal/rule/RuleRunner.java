@@ -122,6 +122,10 @@ public final class RuleRunner<S> {
         if (thrown instanceof Refusal refusal) {
             return Answer.of(Problem.refused(refusal.code(), refusal.getMessage()));
         }
+        if (thrown instanceof Entities.InvalidKeyException) {
+            // No refusal, since that would drop a timer or a message without a trace.
+            return Answer.of(Problem.of(Problem.Kind.INVALID_KEY, String.valueOf(thrown.getMessage())));
+        }
         if (thrown != null) {
             log(key, thrown);
             return Answer.of(Problem.of(Problem.Kind.THREW, "the rule threw " + Texts.describe(thrown)));

@@ -35,8 +35,8 @@ class TableRange<K, V> implements Table.View<K, V> {
 
         @Override
         public void put(K key, V value) {
-            writes.accept(
-                    new Batch.Write(rowOf(key), place.table.values().encode(Objects.requireNonNull(value, "value"))));
+            writes.accept(new Batch.Write(
+                    rowOf(key), place.table.values().encodeReadable(Objects.requireNonNull(value, "value"))));
         }
 
         @Override

@@ -76,6 +76,12 @@ public final class RequestTypes {
         return requests.encode(request);
     }
 
+    /** The same for a timer or a message. */
+    public byte[] encodeReadable(Object request) {
+        requireListed(request);
+        return requests.encodeReadable(request);
+    }
+
     @SuppressWarnings("unchecked") // The request's class has declared R.
     public <R extends @Nullable Object> Values<R> resultOf(Object request) {
         requireListed(request);

@@ -47,6 +47,25 @@ public final class Values<T extends @Nullable Object> {
         return codec.encode(value);
     }
 
+    /** Encodes a value that will be stored. */
+    public byte[] encodeReadable(@Nullable Object value) {
+        return requireReadable(role, codec, encode(value));
+    }
+
+    /** A record's constructor may reject a list that was changed after it had checked it. Stored, that value would fail all its readers. */
+    public static byte[] requireReadable(String role, Codec<?> codec, byte[] bytes) {
+        try {
+            codec.decode(bytes);
+            return bytes;
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "the " + role
+                            + " could not be read again; pass only values that their constructors and codecs accept: "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
     /** Refuses unknown components, so that no rule writes a row back without them. */
     public T decode(byte[] bytes) {
         return (T) codec.decode(bytes);

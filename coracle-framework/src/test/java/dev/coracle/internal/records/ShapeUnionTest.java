@@ -1,0 +1,72 @@
+package dev.coracle.internal.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ShapeUnionTest {
+    enum Color {
+        RED
+    }
+
+    record First(List<First> children, Color color) {}
+
+    record Second(List<Second> children, Color color, String note) {}
+
+    record Third(List<Third> children, Color color, String email) {}
+
+    sealed interface Both {
+        record Keep() implements Both {}
+
+        record Fee(long cents) implements Both {}
+    }
+
+    sealed interface One {
+        record Keep() implements One {}
+    }
+
+    sealed interface Further {
+        record Keep() implements Further {}
+
+        record Close() implements Further {}
+    }
+
+    sealed interface Reused {
+        record Keep() implements Reused {}
+
+        record Fee(String name) implements Reused {}
+    }
+
+    private static Shape shape(Class<?> type) {
+        return new ShapeBuilder()
+                .add("rows", type == null ? null : Codec.ofType(type))
+                .build();
+    }
+
+    private static List<String> changes(Class<?> first, Class<?> second, Class<?> third) {
+        Shape union = ShapeUnion.of(shape(first), shape(second));
+        assertThat(ShapeUnion.of(union, shape(second))).isEqualTo(union);
+        assertThat(ShapeChanges.forbidden(union, shape(first))).isEmpty();
+        assertThat(ShapeChanges.forbidden(union, shape(second))).isEmpty();
+        return ShapeChanges.forbidden(union, shape(third)).stream()
+                .map(ShapeChanges.Change::text)
+                .toList();
+    }
+
+    @Test
+    void whatWasRemovedMayComeBackOnlyAsItWas() {
+        assertThat(changes(Second.class, First.class, Third.class))
+                .containsExactly("Third.email is in the place of the removed note");
+        assertThat(changes(Second.class, null, Long.class)).containsExactly("rows changed from record Second to Long");
+        assertThat(changes(Both.class, One.class, Reused.class))
+                .containsExactly("Fee.name is in the place of the removed cents");
+    }
+
+    @Test
+    void otherChangesStayAllowed() {
+        assertThat(changes(First.class, Second.class, Third.class)).isEmpty();
+        assertThat(changes(Both.class, One.class, Further.class)).isEmpty();
+    }
+}
