@@ -71,10 +71,14 @@ public final class CallBatcher {
     /** Sends one frame on this thread, unless another one is sending. */
     private void flush() {
         if (sending.compareAndSet(false, true)) {
-            if (isReady.getAsBoolean()) {
-                sendFrame();
+            try {
+                if (isReady.getAsBoolean()) {
+                    sendFrame();
+                }
+            } finally {
+                sending.set(false);
             }
-            finishSending();
+            resume();
         }
     }
 
@@ -93,16 +97,15 @@ public final class CallBatcher {
     }
 
     private void drain() {
-        filler.await(queuedBytes::get, CallPart.FRAME_BYTES);
-        while (!isEmpty() && isReady.getAsBoolean()) {
-            sendFrame();
+        try {
+            filler.await(queuedBytes::get, CallPart.FRAME_BYTES);
+            while (!isEmpty() && isReady.getAsBoolean()) {
+                sendFrame();
+            }
+        } finally {
+            sending.set(false);
         }
-        finishSending();
-    }
-
-    /** Checks again, because parts may have been queued, or the connection become writable, during the send. */
-    private void finishSending() {
-        sending.set(false);
+        // Parts may have been queued, or the connection become writable, during the send.
         resume();
     }
 
