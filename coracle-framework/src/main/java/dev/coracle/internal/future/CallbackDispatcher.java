@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
  * pending promises. Node threads never call the application's executor, so it may block, reject, or run a callback
  * inline.
  *
- * <p>A callback may wait for another promise of the same batch. So if a batch takes more than a moment, further threads
- * take over the rest.
+ * <p>A callback may wait for another promise of the same batch. So a further thread takes over the rest: at once, or
+ * within a {@link Burst} when the batch has taken more than a moment.
  */
 public final class CallbackDispatcher implements Executor {
+    /** A smaller batch saves fewer wake-ups as a {@link Burst} than the timer of that costs. */
+    private static final int LARGE_BATCH = 32;
+
     private final World.Threads threads;
     private final Executor worldExecutor;
     private final @Nullable Executor application;
@@ -137,7 +140,7 @@ public final class CallbackDispatcher implements Executor {
             promise = previous;
         }
         Collections.reverse(batch);
-        Burst.run(batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
+        Burst.run(batch.size() < LARGE_BATCH ? 1 : batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
     }
 
     private void deliverBatch(List<Promise<?>> batch, AtomicInteger next) {

@@ -10,7 +10,6 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.command.CallTask;
 import dev.coracle.internal.command.CloseSessionTask;
-import dev.coracle.internal.command.CommandTask;
 import dev.coracle.internal.command.KeyedProposeTask;
 import dev.coracle.internal.command.OpenSessionTask;
 import dev.coracle.internal.command.ProposeTask;
@@ -53,7 +52,6 @@ import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -247,10 +245,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             // The caller mistook this node for the leader, and retries once it knows the right one.
             reply.failed(local.notLeader(node.leader()));
         } else {
-            Runnable submit = () ->
-                    gate.pass(needed.version(), deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
-            // A command has been checked, so this thread is free to run the event loop instead of waking it.
-            Burst.runUnwatched(task instanceof CommandTask<?> ? 2 : 1, submit);
+            gate.pass(needed.version(), deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
         }
     }
 

@@ -8,6 +8,7 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.host.HostPools;
 import dev.coracle.node.host.HostPools.Kind;
+import dev.coracle.node.transport.Burst;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,7 +45,7 @@ final class RealPools implements World.Pools {
         return new GroupThreads(
                 group,
                 reserved,
-                task -> pools.execute(Kind.CALLBACK, task),
+                task -> pools.execute(Kind.CALLBACK, () -> Burst.run(2, task)),
                 task -> pools.execute(reserved ? Kind.CODEC : Kind.APPLY, task));
     }
 
