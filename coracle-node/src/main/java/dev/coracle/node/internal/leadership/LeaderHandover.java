@@ -138,6 +138,8 @@ public final class LeaderHandover {
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && core.status().transferee() != pending.target) {
+            // The caller may now change the members instead, which the core would refuse during an offer.
+            nextOfferTick = Math.max(nextOfferTick, ticks.now() + pauseTicks / PAUSE_TIMEOUTS);
             resumeLeavingJoint();
             pending.fail(new Failure(
                     Failure.Kind.REFUSED_TRANSFER,
