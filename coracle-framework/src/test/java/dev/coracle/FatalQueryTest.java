@@ -112,6 +112,10 @@ class FatalQueryTest {
 
     private void assertFatalQueryLeaves(int survivors, String reason, RaftClient<Long, Long> client) {
         RaftException failure = RaftException.of(catchThrowable(client.query(1L << 30)::join));
+        assertThat(processes)
+                .as("the members after: %s", failure)
+                .filteredOn(Process::isAlive)
+                .hasSizeGreaterThanOrEqualTo(survivors);
         CompletableFuture<Long> written = client.openSession().thenCompose(session -> session.propose(7L));
         assertThat(written.join()).isEqualTo(7L);
 

@@ -11,6 +11,11 @@ public interface Destination {
     /** The member or host that is expected to perform the try. */
     long leader();
 
+    /** What {@link #leader} would be if this member led. */
+    default long leaderOf(long memberId) {
+        return memberId;
+    }
+
     /** Whether the target may pass the try on to the leader. */
     boolean relays();
 

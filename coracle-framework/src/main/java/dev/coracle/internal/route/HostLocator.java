@@ -176,6 +176,11 @@ public abstract class HostLocator implements Locator {
     private record ToHost(HostLocator group, Target target, long host, long leader, boolean relays)
             implements Destination {
         @Override
+        public long leaderOf(long memberId) {
+            return ReplicaRow.hostOf(memberId);
+        }
+
+        @Override
         public boolean isCurrent() {
             return group.leader() == leader && !target.peer.isDown();
         }

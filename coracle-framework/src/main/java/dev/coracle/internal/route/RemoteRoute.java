@@ -24,8 +24,8 @@ public final class RemoteRoute extends Route {
     final ResultDecoder results;
     final Limit limit;
 
-    /** The first leader that has left a query without a reply. */
-    final Map<Attempt<?>, Long> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
+    /** The first member that has left a query without a reply. */
+    final Map<Attempt<?>, Try.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The id of the cluster that may have applied an attempt. No other cluster knows its outcome. */
     final Map<Attempt<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());

@@ -23,6 +23,13 @@ final class Try extends PendingCalls.Call {
     /** A member that has named a query as slow this shortly before an equal one was sent may still run it. */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** Who has left a query without a reply: a leader, or else the relay at an address. */
+    record Suspect(long leader, String relay) {
+        static Suspect leader(long leader) {
+            return new Suspect(leader, "");
+        }
+    }
+
     private final RemoteRoute route;
     private final Attempt<?> attempt;
     private final Destination destination;
@@ -113,8 +120,8 @@ final class Try extends PendingCalls.Call {
             }
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
-            // The relay has lost its own call to the leader.
-            onFailure(failure);
+            // The relay has lost its own call to the leader, which may be a newer one than the sender knows.
+            onFailure(failure, Suspect.leader(destination.leaderOf(failure.leader())));
             return;
         } else {
             learnFrom(failure);
@@ -126,15 +133,15 @@ final class Try extends PendingCalls.Call {
     protected void onError(Throwable error) {
         if (maybeEnd()) {
             target.peer.onFailedCall(error);
-            onFailure(destination.failureOf(error));
+            onFailure(destination.failureOf(error), suspect(Contact.BROKEN));
         }
     }
 
-    private void onFailure(Failure failure) {
+    private void onFailure(Failure failure, Suspect suspect) {
         learnFrom(failure);
         if (failure.kind() == Failure.Kind.UNKNOWN) {
             Request request = request();
-            follow(decide(request, Contact.BROKEN), request, Contact.BROKEN, failure);
+            follow(decide(request, Contact.BROKEN, suspect), request, Contact.BROKEN, suspect, failure);
         } else {
             attempt.failed(failure);
         }
@@ -179,12 +186,13 @@ final class Try extends PendingCalls.Call {
         destination.onOverdue();
         Request request = request();
         Contact contact = contact();
-        Verdict verdict = decide(request, contact);
+        Suspect suspect = suspect(contact);
+        Verdict verdict = decide(request, contact, suspect);
         if (verdict != Verdict.WAIT) {
             abandon(
                     Failure.Kind.TIMED_OUT,
                     where() + ": no answer in time",
-                    failure -> follow(verdict, request, contact, failure));
+                    failure -> follow(verdict, request, contact, suspect, failure));
         }
     }
 
@@ -223,16 +231,23 @@ final class Try extends PendingCalls.Call {
         return Contact.DEPOSED;
     }
 
-    private Verdict decide(Request request, Contact contact) {
-        long leader = destination.leader();
-        boolean mayBeLost = route.sender.repeatsLostQueries() && route.lostAt.getOrDefault(attempt, leader) == leader;
+    /** A relay that has failed may have been elected meanwhile, and have run the query itself. */
+    private Suspect suspect(Contact contact) {
+        return destination.relays() && contact != Contact.RELAYS
+                ? new Suspect(RawNode.NONE, target.peer.address)
+                : Suspect.leader(destination.leader());
+    }
+
+    private Verdict decide(Request request, Contact contact, Suspect suspect) {
+        boolean mayBeLost = route.sender.repeatsLostQueries()
+                && route.lostAt.getOrDefault(attempt, suspect).equals(suspect);
         return RetryRule.decide(request, contact, destination.isReplaced(), mayBeLost);
     }
 
-    private void follow(Verdict verdict, Request request, Contact contact, Failure failure) {
+    private void follow(Verdict verdict, Request request, Contact contact, Suspect suspect, Failure failure) {
         if (verdict == Verdict.REPEAT) {
             if (request == Request.QUERY && contact != Contact.DEPOSED) {
-                route.lostAt.put(attempt, destination.leader());
+                route.lostAt.put(attempt, suspect);
             }
             attempt.failed(failure);
         } else if (request == Request.SLOW_QUERY && attempt.task().isReadOnly()) {

@@ -244,6 +244,47 @@ class RemoteRouteTest {
         assertThat(sent).extracting(Sent::relayed).containsExactly(false, false, true);
     }
 
+    /** Loses a query with host 1, which host 2 then still names as the leader. */
+    private void relayLostQuery() {
+        query();
+        silent.add("host1");
+        run(30);
+        sent.get(1).reply.complete(TaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 1, "it does not lead")));
+        run(1);
+        assertThat(sent).extracting(Sent::relayed).containsExactly(false, false, true);
+    }
+
+    @ParameterizedTest(name = "the relay itself was elected: {0}")
+    @ValueSource(booleans = {true, false})
+    void aLeaderThatWasElectedWhileAQueryWentToARelayCountsAsTheSecond(boolean itself) {
+        relayLostQuery();
+
+        if (itself) {
+            breakLastCall();
+        } else {
+            sent.get(2).reply.complete(TaskCodec.failure(new Failure(Failure.Kind.UNKNOWN, 2, "it broke")));
+        }
+        run(20);
+
+        assertThat(sent).hasSize(3);
+        assertThat(failures)
+                .singleElement()
+                .extracting(Failure::text)
+                .asString()
+                .startsWith("two leaders have failed");
+    }
+
+    @Test
+    void aLeaderThatARelayHasLostTooCountsOnce() {
+        relayLostQuery();
+
+        sent.get(2).reply.complete(TaskCodec.failure(new Failure(Failure.Kind.UNKNOWN, 1, "it broke")));
+        run(1);
+
+        assertThat(sent).hasSize(4);
+        assertThat(failures).isEmpty();
+    }
+
     @Test
     void aCommandIsNotSentToAHostThatHasNeverAnswered() {
         silent.add("host1");
