@@ -162,7 +162,7 @@ final class GroupSurvey {
                         .min()
                         .orElse(0),
                 best.voters(),
-                best.toleratedFailures(),
+                Math.min(best.toleratedFailures(), spareMachines(best.voters(), replicas)),
                 missing.map(replica -> ClusterTable.name(replica.host.id()) + ": "
                         + replica.status.problem().orElse("")),
                 replicas.stream()
@@ -173,6 +173,15 @@ final class GroupSurvey {
                         .map(replica -> replica.says(replica.status.unreadyReason()))
                         .findFirst()
                         .orElse(""));
+    }
+
+    /** A voter whose machine hangs still stores entries, so its leader counts it. But it could not take over. */
+    private static int spareMachines(List<Long> voters, List<Replica> replicas) {
+        long hung = replicas.stream()
+                .filter(replica -> voters.contains(replica.host.id())
+                        && replica.status.warnings().stream().anyMatch(Phrase.HANGS::isIn))
+                .count();
+        return Math.max(0, (voters.size() - 1) / 2 - (int) hung);
     }
 
     /**

@@ -38,7 +38,7 @@ public interface EntityAdmin {
      */
     CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit);
 
-    /** Ends the pause of parked work, even if it has ended leaders. Tells whether it was parked, and does not wait for its outcome. */
+    /** Ends the pause of parked work, even if it or its class has ended leaders. Tells whether it was parked, and does not wait for its outcome. */
     CompletableFuture<Boolean> repeat(String id);
 
     /** Drops parked work for good, and tells whether it was parked. The sender of a message gets its refund. */

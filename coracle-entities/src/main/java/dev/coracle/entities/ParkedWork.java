@@ -12,7 +12,7 @@ import java.time.Instant;
  * @param source the timer's name, or the other entity as {@code TYPE/KEY}
  * @param command as the leader prints it
  * @param reason why it has failed last
- * @param attempts how often it has failed
+ * @param attempts how often it has failed; 0 if it waits because another command of its class may have ended a leader
  * @param endedLeaders how many times in a row its leader has hung, ended or been replaced
  * @param since when it has failed first
  * @param nextAttempt when it is repeated

@@ -107,6 +107,10 @@ class RealHostsTest {
                 .mapToObj(i -> Entities.of(hosts[i % 3], TYPE).of("k10").call(new Book(1), Once.key("b" + i)))
                 .toList()
                 .forEach(CompletableFuture::join);
+        assertThat(outcome(accounts.of("k10")
+                        .call(rule(
+                                account -> client.effects("accounts/0").status().join()))))
+                .contains("must not wait");
         hosts[0].replicas().values().forEach(replica -> replica.snapshot().join());
         accounts.of("k10")
                 .call(

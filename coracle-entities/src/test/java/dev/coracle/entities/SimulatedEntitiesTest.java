@@ -138,7 +138,7 @@ class SimulatedEntitiesTest {
             calls.forEach(CompletableFuture::join);
             hosts.run(Duration.ofMillis(500));
         }
-        hosts.run(Duration.ofSeconds(4));
+        hosts.run(Duration.ofSeconds(9));
         assertThat(parked(0)).isEmpty();
         assertThat(total()).isEqualTo(6000 + 6 * 20 * 2);
     }
@@ -228,6 +228,30 @@ class SimulatedEntitiesTest {
     }
 
     @Test
+    void aGroupWhoseMachinesAllHangToleratesNoFailure() {
+        start(11, 1);
+        Run bad = hanging();
+        for (int i = 0; i < 3; i++) {
+            var unused = on(0).of("ann").call(bad);
+            hosts.run(Duration.ofSeconds(2));
+        }
+        assertThat(hung).hasSize(3);
+        assertThat(hosts.host(hosts.leader(SHARD)).status(SHARD).orElseThrow().toleratedFailures())
+                .isZero();
+    }
+
+    @Test
+    void aKeyedCallThatStopsItsHostIsNotToBeRepeated() {
+        start(12, 1);
+        var call = on((hosts.leader(SHARD) + 1) % 3).of("ann").call(hanging(), Once.key("exit"));
+        await(() -> !hung.isEmpty());
+        // System.exit blocks its caller while a shutdown hook closes the host.
+        HostFaults.of(hosts).process(hung.get(0)).start(hosts.host(hung.get(0))::close);
+        assertThat(outcome(call)).startsWith("REFUSED NOT_DONE");
+        assertThat(hung).hasSize(1);
+    }
+
+    @Test
     void furtherJobsWithTheSameBugSpareTheLastReplica() {
         start(10, 1);
         Run bad = hanging();
@@ -242,7 +266,7 @@ class SimulatedEntitiesTest {
 
         bad.deploy(account -> account.send(TYPE, "ann", new Book(1)));
         hung.forEach(this::restart);
-        hosts.run(Duration.ofSeconds(8));
+        hosts.run(Duration.ofSeconds(12));
         assertThat(total()).isEqualTo(3);
     }
 

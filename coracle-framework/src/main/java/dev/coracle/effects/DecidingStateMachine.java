@@ -81,6 +81,12 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** The part of the replicas whose machines have responded in the last seconds, from 0 to 1. They are asked only when this is called. */
         double respondingPart();
 
+        /**
+         * Whether this member may now run what could end its process. The replicas get that time one after another, every few seconds, so groups
+         * on the same hosts risk one host at once. If so, {@link #respondingPart} has just been measured.
+         */
+        boolean isTimeForRisks();
+
         /** Asks for another turn at a time, unless one comes before. */
         void wakeAt(Instant time);
     }

@@ -10,7 +10,8 @@ import java.util.List;
  * @param silentPeers on a leader, the ascending ids of the members that have not answered for two election timeouts;
  *     empty on other nodes
  * @param toleratedFailures on a leader, how many more voters may fail before commits stop; -1 on other nodes. A voter
- *     counts as failed while it is silent, or takes more than three election timeouts to store committed entries
+ *     counts as failed while it is silent, or takes more than three election timeouts to store committed entries. It is 0
+ *     while the leader's own state machine hangs
  * @param unappliedAge how long the oldest unapplied entry has been known to be committed; zero if there is none
  * @param usableBytes the free space on the log's disk, or -1 if it is unknown
  */

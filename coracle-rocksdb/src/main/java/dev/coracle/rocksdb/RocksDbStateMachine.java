@@ -50,6 +50,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
     private @Nullable StateDatabase open;
+    private @Nullable StorageException loadFailure;
 
     /** Not volatile: a thread only compares it with itself, and sees its own writes. */
     private @Nullable Thread applying;
@@ -72,7 +73,14 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /** A machine that is not open yet. */
-    protected RocksDbStateMachine() {}
+    protected RocksDbStateMachine() {
+        // This can take seconds, which in open would count as a hang.
+        try {
+            NativeCode.load();
+        } catch (StorageException e) {
+            loadFailure = e;
+        }
+    }
 
     /**
      * Changes the options before each opening. All files must stay in the database's directory.
@@ -98,7 +106,9 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
             throw new IllegalStateException(
                     "the state machine is already open in " + open.directory + "; give each member its own");
         }
-        NativeCode.load();
+        if (loadFailure != null) {
+            throw loadFailure;
+        }
         try {
             open = StateDatabase.open(directory, this::configure);
         } catch (RocksDBException e) {

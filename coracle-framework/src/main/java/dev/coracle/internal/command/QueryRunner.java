@@ -4,10 +4,12 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.request.WaitingReply;
@@ -131,7 +133,11 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private void answer(byte[] query, long leftNanos, long deadlineNanos, Reply<R> reply) {
         CompletableFuture<R> answer;
         try {
-            answer = ApplicationCode.call(bytes -> ask(bytes, leftNanos), query);
+            answer = ApplicationCode.call(
+                    bytes -> machine instanceof DecidingStateMachine
+                            ? CallbackDispatcher.withoutWaits(() -> ask(bytes, leftNanos))
+                            : ask(bytes, leftNanos),
+                    query);
         } catch (ApplicationCode.FailedException e) {
             reply.failed(refusal(e.thrown()));
             return;

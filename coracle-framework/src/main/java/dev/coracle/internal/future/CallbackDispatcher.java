@@ -12,6 +12,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class CallbackDispatcher implements Executor {
     /** A smaller batch saves fewer wake-ups as a {@link Burst} than the timer of that costs. */
     private static final int LARGE_BATCH = 32;
+
+    private static final ThreadLocal<Boolean> WITHOUT_WAITS = ThreadLocal.withInitial(() -> false);
 
     private final World.Threads threads;
     private final Executor worldExecutor;
@@ -62,12 +65,26 @@ public final class CallbackDispatcher implements Executor {
         insideApply = isInsideApply;
     }
 
+    /** Runs code that must not wait for a request of any member or client of this process, since that may lead back to its own group. */
+    public static <T> T withoutWaits(Supplier<T> code) {
+        WITHOUT_WAITS.set(true);
+        try {
+            return code.get();
+        } finally {
+            WITHOUT_WAITS.set(false);
+        }
+    }
+
     boolean isInsideApply() {
-        return insideApply.getAsBoolean();
+        return WITHOUT_WAITS.get() || insideApply.getAsBoolean();
     }
 
     /** Fails a wait for something that needs the applier, if the applier is the one that waits. */
     void refuseInsideApply() {
+        if (WITHOUT_WAITS.get()) {
+            throw new IllegalStateException(
+                    "a command or query must not wait for a request: its group does nothing else until it returns. Make the request before or after it");
+        }
         if (isInsideApply()) {
             throw new IllegalStateException(
                     "apply must not wait for a request: the member applies and reads nothing"

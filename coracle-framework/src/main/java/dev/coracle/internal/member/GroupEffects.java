@@ -229,4 +229,10 @@ public final class GroupEffects implements AutoCloseable {
         worker.close();
         limits.close();
     }
+
+    void refuseUnfinishedCall() {
+        if (decisions != null) {
+            decisions.refuseUnfinishedCall();
+        }
+    }
 }

@@ -365,6 +365,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         effects,
                         stores.ending(),
                         runner::closeAgents,
+                        effects::refuseUnfinishedCall,
                         context::disconnect,
                         runner::closeLog,
                         this::failParkedRequests,

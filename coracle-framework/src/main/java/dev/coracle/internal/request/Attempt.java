@@ -268,7 +268,9 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
             // Retry to resolve an earlier unknown outcome, or if this try merely ran out of time.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
             // A leader may refuse only for a moment, and the log alone can resolve an earlier unknown outcome.
-            case COMMAND_REFUSED -> lastUnknown != null && !task.isReadOnly() && ++refusals <= MAX_REFUSALS;
+            // A call may be refused because it has harmed its leader.
+            case COMMAND_REFUSED ->
+                lastUnknown != null && !task.isReadOnly() && !task.isRepeatedAsQuery() && ++refusals <= MAX_REFUSALS;
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;
             case SESSION_EXPIRED, SESSION_IN_DOUBT, RESULT_GONE -> false;
         };

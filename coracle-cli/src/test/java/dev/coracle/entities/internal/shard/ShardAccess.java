@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.shard;
 
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.Schema;
 
@@ -9,7 +10,7 @@ public final class ShardAccess {
     private ShardAccess() {}
 
     public static ShardMachine onDisk(EntityType<?> type, String group) {
-        return new RocksShard(Schema.of(type), group);
+        return new RocksShard(Schema.of(type), group, new Neighbours());
     }
 
     public static RowSource rowsOf(ShardMachine shard) {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fromShards the sender's set; empty if it is the recipient's, so that a copy under another name refunds within itself
  * @param reason set only if this is a refund
+ * @param doublings how often the messages that led to it have doubled their number
  */
 public record Letter(
         String to,
@@ -18,7 +19,8 @@ public record Letter(
         String fromType,
         String fromShards,
         byte @Nullable [] refund,
-        @Nullable Problem reason)
+        @Nullable Problem reason,
+        int doublings)
         implements Input {
     /** Leaves room for the names and the reason that its refund adds. */
     public static final int MAX_BYTES = Effects.MAX_MESSAGE_BYTES - 2048;
@@ -33,8 +35,24 @@ public record Letter(
         }
     }
 
+    /** The first of a chain. */
+    public Letter(
+            String to,
+            byte[] command,
+            String from,
+            String fromType,
+            String fromShards,
+            byte @Nullable [] refund,
+            @Nullable Problem reason) {
+        this(to, command, from, fromType, fromShards, refund, reason, 0);
+    }
+
+    public Letter withDoublings(int count) {
+        return new Letter(to, command, from, fromType, fromShards, refund, reason, count);
+    }
+
     /** What goes back to the sender from an entity of a type; empty without a refund. */
     public Optional<Letter> returned(String type, Problem why) {
-        return Optional.ofNullable(refund).map(bytes -> new Letter(from, bytes, to, type, "", null, why));
+        return Optional.ofNullable(refund).map(bytes -> new Letter(from, bytes, to, type, "", null, why, doublings));
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.format;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param takenBytes the size of all messages that have ever left it, less those that wait beyond the limit of a line
  * @param parked the number of parked rows
  * @param counts the numbers of other rows
+ * @param suspicions at most one for each class of commands
  */
 public record Progress(
         long lastId,
@@ -21,9 +23,10 @@ public record Progress(
         Cursor lines,
         Cursor chores,
         @Nullable Mark mark,
-        Counts counts) {
-    public static final Progress NONE =
-            new Progress(0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0));
+        Counts counts,
+        List<Suspicion> suspicions) {
+    public static final Progress NONE = new Progress(
+            0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0), List.of());
 
     /**
      * For the status. Invariant: each agrees with the rows.
@@ -47,6 +50,13 @@ public record Progress(
         }
     }
 
-    /** The job that the leader of a term runs first in its next batch. */
-    public record Mark(long term, byte[] row, long id) {}
+    /**
+     * The job that the leader of a term runs first in its next batch.
+     *
+     * @param ifUnfinished what a later leader concludes from finding it
+     */
+    public record Mark(long term, byte[] row, long id, Suspicion ifUnfinished) {}
+
+    /** Jobs of a class of commands have ended leaders, last at a time. */
+    public record Suspicion(String commandClass, int endedLeaders, long timeMillis) {}
 }

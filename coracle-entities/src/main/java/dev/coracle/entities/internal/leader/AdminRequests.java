@@ -76,7 +76,7 @@ final class AdminRequests {
                             letter, Problem.refused(Refusal.UNDELIVERED, "an operator has discarded the message")))
                     .ifPresent(batch.outgoing::add);
         } else {
-            batch.parking.retryAt(request.id(), Objects.requireNonNull(job.parked()), batch.nowMillis, true);
+            batch.parking.force(request.id(), Objects.requireNonNull(job.parked()), batch.nowMillis);
         }
         return new Answer(new byte[] {1}, null, null);
     }

@@ -24,23 +24,25 @@ public final class Batcher {
     /** The most steps of each kind in a batch. */
     static final int MAX_ROUNDS = 512;
 
-    /** How often a leader that holds its jobs looks for the replies of the other replicas. */
+    /** How often a leader that holds jobs looks whether they may run. */
     private static final long HOLD_MILLIS = 50;
 
     private final Schema<?> schema;
     private final String group;
     private final RuleRunner<?> rules;
     private final RowSource applied;
+    private final Neighbours neighbours;
     private @Nullable Suspects suspects;
 
     /** Chooses who begins, so that one kind cannot fill every batch with its first step. */
     private int turns;
 
-    public Batcher(Schema<?> schema, String group, RuleRunner<?> rules, RowSource applied) {
+    public Batcher(Schema<?> schema, String group, RuleRunner<?> rules, RowSource applied, Neighbours neighbours) {
         this.schema = schema;
         this.group = group;
         this.rules = rules;
         this.applied = applied;
+        this.neighbours = neighbours;
     }
 
     /** Empty if there is nothing to do. */
@@ -50,15 +52,17 @@ public final class Batcher {
         CallRunner calls = new CallRunner(
                 turn, batch, rules, new AdminRequests(schema, group, batch, queue, rules), schema.keyTime());
         List<BooleanSupplier> sources = new ArrayList<>(List.of(calls::step, batch.chores::step));
-        boolean holdsJobs = false;
+        BooleanSupplier holdsJobs = () -> false;
         if (!turn.isHeld()) {
             if (suspects == null || suspects.term != turn.term()) {
                 suspects = new Suspects(turn.term(), head, batch.nowMillis);
             }
-            JobRunner jobs = new JobRunner(turn, batch, queue, rules, suspects);
+            JobRunner jobs = new JobRunner(
+                    turn, batch, queue, rules, suspects, new SuspectedClasses(batch, neighbours.of(group)));
             jobs.resolveMark();
-            holdsJobs = suspects.holdsAllJobs(turn);
-            if (!holdsJobs) {
+            boolean holdsAll = suspects.holdsAllJobs(turn);
+            holdsJobs = () -> holdsAll || jobs.awaitsTimeForRisks;
+            if (!holdsAll) {
                 for (Job.Lane lane : Job.Lane.values()) {
                     sources.add(() -> jobs.step(lane));
                 }
@@ -73,7 +77,8 @@ public final class Batcher {
         if (calls.hasAnswered || batch.hasChanges()) {
             return Optional.of(batch.toBatch());
         }
-        OptionalLong wakeMillis = holdsJobs ? OptionalLong.of(batch.nowMillis + HOLD_MILLIS) : batch.nextDueMillis();
+        OptionalLong wakeMillis =
+                holdsJobs.getAsBoolean() ? OptionalLong.of(batch.nowMillis + HOLD_MILLIS) : batch.nextDueMillis();
         wakeMillis.ifPresent(time -> turn.wakeAt(Instant.ofEpochMilli(time)));
         return Optional.empty();
     }

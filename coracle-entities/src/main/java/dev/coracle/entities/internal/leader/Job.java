@@ -4,6 +4,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.RequestTypes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,15 @@ record Job(
     @Nullable
     Problem refundReason() {
         return letter == null ? null : letter.reason();
+    }
+
+    String commandClass() {
+        return RequestTypes.classOf(command);
+    }
+
+    /** Whether an operator has asked for this attempt. */
+    boolean isForced() {
+        return parked != null && parked.forced();
     }
 
     int endedLeaders() {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Finds, removes and parks jobs wherever they wait. It reads each through the batch's changes, so a timer that was just cancelled is gone. */
 final class JobQueue {
     private static final long MAX_PAUSE_MILLIS = 300_000;
+    private static final long MAX_POSTPONEMENT_MILLIS = 60_000;
 
     /** By the number of ended leaders. The first may have been an ordinary failover, and so may any other. */
     private static final List<Duration> PAUSES_AFTER_LEADERS =
@@ -98,13 +99,6 @@ final class JobQueue {
     void park(Job job, String reason, boolean endedLeader) {
         Stored.Parked parked = job.parked();
         Stored.Failures before = parked == null ? new Stored.Failures(batch.nowMillis, 0, 0, "") : parked.failures();
-        WorkId id = job.workId();
-        if (job.lane() == Job.Lane.TIMERS) {
-            batch.timers.suspend(job.dueMillis(), job.id());
-        } else if (job.lane() == Job.Lane.MESSAGES) {
-            remove(job);
-            id = new WorkId(job.key(), batch.nextId());
-        }
         long pauseMillis = endedLeader
                 ? PAUSES_AFTER_LEADERS
                         .get(Math.min(before.endedLeaders(), PAUSES_AFTER_LEADERS.size() - 1))
@@ -113,7 +107,31 @@ final class JobQueue {
         // A job that has merely thrown has shown that it leaves its leader running.
         Stored.Failures failures = new Stored.Failures(
                 before.sinceMillis(), before.attempts() + 1, endedLeader ? before.endedLeaders() + 1 : 0, reason);
-        batch.parking.put(
-                id, new Stored.Parked(batch.nowMillis + pauseMillis, false, failures, job.letter(), job.timerRow()));
+        put(job, batch.nowMillis + pauseMillis, failures);
+    }
+
+    /** Parks a job without an attempt, at least until a time. One that has waited long is looked at less often, since each look writes its row. */
+    void postpone(Job job, long earliestMillis) {
+        Stored.Parked parked = job.parked();
+        Stored.Failures failures = parked != null
+                ? parked.failures()
+                : new Stored.Failures(
+                        batch.nowMillis,
+                        0,
+                        0,
+                        "it has not run, since another " + job.commandClass() + " may have hung or ended a leader");
+        long pauseMillis = Math.min((batch.nowMillis - failures.sinceMillis()) / 4, MAX_POSTPONEMENT_MILLIS);
+        put(job, Math.max(earliestMillis, batch.nowMillis + Math.max(1000, pauseMillis)), failures);
+    }
+
+    private void put(Job job, long retryMillis, Stored.Failures failures) {
+        WorkId id = job.workId();
+        if (job.lane() == Job.Lane.TIMERS) {
+            batch.timers.suspend(job.dueMillis(), job.id());
+        } else if (job.lane() == Job.Lane.MESSAGES) {
+            remove(job);
+            id = new WorkId(job.key(), batch.nextId());
+        }
+        batch.parking.put(id, new Stored.Parked(retryMillis, false, failures, job.letter(), job.timerRow()));
     }
 }

@@ -9,7 +9,6 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.Texts;
 import dev.coracle.entities.internal.rule.CommandDraft;
 import dev.coracle.entities.internal.rule.RuleRunner;
@@ -19,26 +18,30 @@ import java.util.Optional;
 
 /** Runs the timers and messages of one batch. Invariant: a job leaves its row in the batch that has its command's changes, or its refund. */
 final class JobRunner {
-    /** How long a job that has ended leaders waits before the replicas are counted again. */
-    private static final long RECOUNT_MILLIS = 1000;
 
     private final DecidingStateMachine.Turn<Input, Answer> turn;
     private final BatchDraft batch;
     private final JobQueue jobs;
     private final RuleRunner<?> rules;
     private final Suspects suspects;
+    private final SuspectedClasses classes;
+
+    /** Whether a job waits for {@link DecidingStateMachine.Turn#isTimeForRisks}. */
+    boolean awaitsTimeForRisks;
 
     JobRunner(
             DecidingStateMachine.Turn<Input, Answer> turn,
             BatchDraft batch,
             JobQueue jobs,
             RuleRunner<?> rules,
-            Suspects suspects) {
+            Suspects suspects,
+            SuspectedClasses classes) {
         this.turn = turn;
         this.batch = batch;
         this.jobs = jobs;
         this.rules = rules;
         this.suspects = suspects;
+        this.classes = classes;
     }
 
     /** Runs the job that this leader has marked, or parks the one that an earlier leader has marked and not finished. */
@@ -54,9 +57,14 @@ final class JobRunner {
         }
         if (mark.term() != turn.term()) {
             jobs.park(job, "its leader has hung, ended or been replaced while it ran", true);
+            classes.add(mark.ifUnfinished());
         } else if (job.dueMillis() <= batch.nowMillis) {
             maybeRun(job);
             suspects.onTried(job);
+            // That any other job returns proves nothing, since the bug may depend on the entity.
+            if (job.endedLeaders() > 0 || job.isForced()) {
+                classes.clear(job.commandClass());
+            }
         }
     }
 
@@ -67,7 +75,7 @@ final class JobRunner {
             return false;
         }
         Letter letter = job.letter();
-        Stored.Parked parked = job.parked();
+
         if (isOrphan(job)) {
             jobs.remove(job);
             return true;
@@ -78,15 +86,38 @@ final class JobRunner {
                 && batch.lines.exists(job.key())) {
             return maybeQueue(job, letter);
         }
-        if (!suspects.includes(job)) {
-            return maybeRun(job);
+        return suspects.hasReturned(job) ? maybeRun(job) : stepWithPrecautions(job);
+    }
+
+    private boolean stepWithPrecautions(Job job) {
+        if (job.isForced()) {
+            return mark(job);
         }
-        if (parked != null && !parked.forced() && !canLoseLeader(job.endedLeaders())) {
-            batch.parking.retryAt(job.workId(), parked, batch.nowMillis + RECOUNT_MILLIS, false);
+        Progress.Suspicion suspicion = classes.against(job);
+        boolean isRisky = suspicion != null || job.endedLeaders() > 0;
+        boolean needsMark = isRisky || suspects.includes(job);
+        long earliestMillis = suspicion == null ? batch.nowMillis : SuspectedClasses.endOfPause(suspicion);
+        boolean waits = earliestMillis > batch.nowMillis
+                || ((needsMark || job.parked() != null) && classes.isUnfinishedElsewhere(job));
+        if (isRisky && !waits) {
+            boolean isTime = turn.isTimeForRisks();
+            if (!isTime && job.lane() == Job.Lane.RETRIES) {
+                awaitsTimeForRisks = true;
+                return false;
+            }
+            waits = !isTime || !canLoseLeader(job);
+        }
+        if (waits) {
+            jobs.postpone(job, earliestMillis);
             return true;
         }
+        return needsMark ? mark(job) : maybeRun(job);
+    }
+
+    /** Returns false, since the job's lane waits for the next batch. */
+    private boolean mark(Job job) {
         if (batch.mark == null) {
-            batch.mark = new Progress.Mark(turn.term(), job.row(), job.id());
+            batch.mark = new Progress.Mark(turn.term(), job.row(), job.id(), classes.ifUnfinished(job));
         }
         return false;
     }
@@ -97,8 +128,8 @@ final class JobRunner {
     }
 
     /** Replicas that the job has hung stay hung until they are restarted, and it must not take the last one. */
-    private boolean canLoseLeader(int endedLeaders) {
-        return endedLeaders == 0 || (endedLeaders == 1 ? turn.respondingPart() > 0.5 : turn.respondingPart() >= 1);
+    private boolean canLoseLeader(Job job) {
+        return classes.needsAllReplicas(job) ? turn.respondingPart() >= 1 : turn.respondingPart() > 0.5;
     }
 
     private boolean maybeQueue(Job job, Letter letter) {
@@ -128,7 +159,9 @@ final class JobRunner {
                                 turn::requiredApplicationVersion),
                         draft)
                 .problem();
-        if (problem == null) {
+        if (problem == null && !Chains.maybeExtend(job, draft.outgoing(), batch.waitingJobs())) {
+            jobs.park(job, Chains.TOO_MANY, false);
+        } else if (problem == null) {
             if (!Room.exists(draft.outgoing(), job.letter() != null, turn)) {
                 return false;
             }

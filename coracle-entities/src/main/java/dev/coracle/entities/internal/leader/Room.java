@@ -10,6 +10,6 @@ final class Room {
     /** A message must not wait for the inbox to shrink, since only messages shrink it. */
     static boolean exists(Outgoing effects, boolean isMessage, DecidingStateMachine.Turn<?, ?> turn) {
         return effects.bytes() == 0
-                || (turn.roomBytes() > 0 && (isMessage || !effects.hasMessages() || !turn.hasReceivedTooMuch()));
+                || (turn.roomBytes() > 0 && (isMessage || effects.messageCount() == 0 || !turn.hasReceivedTooMuch()));
     }
 }

@@ -44,9 +44,11 @@ final class Suspects {
     }
 
     boolean includes(Job job) {
-        OfLane lane = laneOf(job);
-        return !job.isSameAttempt(lane.lastTried)
-                && (job.endedLeaders() > 0 || (lane.tried < Batcher.MAX_ROUNDS && isInherited(job)));
+        return laneOf(job).tried < Batcher.MAX_ROUNDS && isInherited(job);
+    }
+
+    boolean hasReturned(Job job) {
+        return job.isSameAttempt(laneOf(job).lastTried);
     }
 
     private boolean isInherited(Job job) {

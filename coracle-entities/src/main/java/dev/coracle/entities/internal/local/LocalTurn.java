@@ -104,6 +104,11 @@ public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
     }
 
     @Override
+    public boolean isTimeForRisks() {
+        return true;
+    }
+
+    @Override
     public void wakeAt(Instant time) {
         wakeAt = time;
     }

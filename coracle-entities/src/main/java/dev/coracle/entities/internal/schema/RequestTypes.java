@@ -4,6 +4,7 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Query;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,16 @@ public final class RequestTypes {
             }
         }
         return List.of();
+    }
+
+    /**
+     * The simple name of an encoded request's class; empty if it has over 126 bytes, or is damaged. Decoding would run the application's
+     * constructors. The encoding begins with the name's length plus one.
+     */
+    public static String classOf(byte[] request) {
+        return request.length > 0 && request[0] > 0 && request[0] <= request.length
+                ? new String(request, 1, request[0] - 1, StandardCharsets.UTF_8)
+                : "";
     }
 
     public Values<Object> values() {

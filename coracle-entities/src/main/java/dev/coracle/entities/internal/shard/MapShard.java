@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.rows.MapRows;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.Schema;
@@ -20,12 +21,16 @@ public final class MapShard implements ShardMachine {
     private final ShardState state;
 
     public MapShard(EntityType<?> type, String group) {
-        this(type, group, UnaryOperator.identity());
+        this(type, group, new Neighbours());
+    }
+
+    public MapShard(EntityType<?> type, String group, Neighbours neighbours) {
+        state = new ShardState(Schema.of(type), group, rows, neighbours);
     }
 
     /** The wrapper sees each access to the rows, and may let it fail. */
     public MapShard(EntityType<?> type, String group, UnaryOperator<RowStore> wrapper) {
-        state = new ShardState(Schema.of(type), group, wrapper.apply(rows));
+        state = new ShardState(Schema.of(type), group, wrapper.apply(rows), new Neighbours());
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.shard;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.node.StorageException;
@@ -23,8 +24,8 @@ import org.rocksdb.Slice;
 final class RocksShard extends RocksDbStateMachine<Input, Answer> implements ShardMachine {
     private final ShardState state;
 
-    RocksShard(Schema<?> schema, String group) {
-        state = new ShardState(schema, group, new DiskRows());
+    RocksShard(Schema<?> schema, String group, Neighbours neighbours) {
+        state = new ShardState(schema, group, new DiskRows(), neighbours);
     }
 
     @Override
@@ -47,6 +48,12 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
             close();
             throw e;
         }
+    }
+
+    @Override
+    public void close() {
+        state.close();
+        super.close();
     }
 
     private final class DiskRows implements RowStore {

@@ -9,9 +9,11 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.leader.Batcher;
+import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.leader.Queries;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.rule.RuleRunner;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /** One replica of a shard. Applying an entry runs none of the application's code, and writes once. */
 public final class ShardState {
@@ -31,14 +34,16 @@ public final class ShardState {
     final Batcher batcher;
     final Queries queries;
     private final RowStore rows;
+    private final Consumer<Progress> tellNeighbours;
 
     /** Invariant: equal to its row. */
     private volatile Head head = Head.NONE;
 
-    ShardState(Schema<?> schema, String group, RowStore rows) {
+    ShardState(Schema<?> schema, String group, RowStore rows, Neighbours neighbours) {
         this.rows = rows;
+        tellNeighbours = progress -> neighbours.note(group, progress);
         RuleRunner<?> rules = new RuleRunner<>(schema, group);
-        batcher = new Batcher(schema, group, rules, rows);
+        batcher = new Batcher(schema, group, rules, rows, neighbours);
         queries = new Queries(schema.states(), rules, rows);
     }
 
@@ -49,6 +54,11 @@ public final class ShardState {
     /** Called when the rows have been replaced. */
     void load() {
         head = Objects.requireNonNullElse(rows.get(RowKeys.head(), Head.CODEC), Head.NONE);
+        tellNeighbours.accept(head.progress());
+    }
+
+    void close() {
+        tellNeighbours.accept(Progress.NONE);
     }
 
     void apply(Input input, Effects<Input> effects) {
@@ -85,6 +95,7 @@ public final class ShardState {
         write(
                 batch.writes(),
                 new Head(index, head.receivedIndex(), head.receivedBytes(), batch.progress(), head.received()));
+        tellNeighbours.accept(batch.progress());
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
             effects.emit(topics.computeIfAbsent(emit.topic(), name -> Topic.of(name, ENCODED)), emit.event());

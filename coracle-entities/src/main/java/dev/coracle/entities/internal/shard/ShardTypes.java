@@ -7,6 +7,7 @@ import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.entities.internal.schema.Values;
 import java.util.function.Function;
@@ -16,7 +17,8 @@ public final class ShardTypes {
     private ShardTypes() {}
 
     public static GroupType<Input, Answer, ShardMachine> onDisk(EntityType<?> type) {
-        return of(type, group -> new RocksShard(Schema.of(type), group));
+        Neighbours neighbours = new Neighbours();
+        return of(type, group -> new RocksShard(Schema.of(type), group, neighbours));
     }
 
     /** With any machines, such as {@link MapShard}s in a simulation. */

@@ -6,6 +6,7 @@ import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.rows.Overlay;
 import dev.coracle.entities.internal.rows.RowSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -22,6 +23,7 @@ public final class BatchDraft {
     public final Chores chores;
     public final long nowMillis;
     public Progress.@Nullable Mark mark;
+    public final List<Progress.Suspicion> suspicions;
 
     private final Head head;
     private final Agenda timerIndex;
@@ -36,6 +38,7 @@ public final class BatchDraft {
         this.nowMillis = nowMillis;
         lastId = before.lastId();
         mark = before.mark();
+        suspicions = new ArrayList<>(before.suspicions());
         rows = new Overlay(applied);
         timerIndex = new Agenda(RowKeys.TIMERS, before.timers(), rows, nowMillis);
         retryIndex = new Agenda(RowKeys.RETRIES, before.retries(), rows, nowMillis);
@@ -56,6 +59,11 @@ public final class BatchDraft {
 
     public long nextId() {
         return ++lastId;
+    }
+
+    /** How many messages wait, and how many jobs are parked. */
+    public long waitingJobs() {
+        return head.received() - inbox.taken + lines.count + parking.count;
     }
 
     public long bytes() {
@@ -91,6 +99,7 @@ public final class BatchDraft {
                 lineIndex.cursor(),
                 choreIndex.cursor(),
                 mark,
-                new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count));
+                new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count),
+                List.copyOf(suspicions));
     }
 }

@@ -1,6 +1,8 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,8 +27,15 @@ public final class Outgoing {
         later.messages.forEach(this::add);
     }
 
-    public boolean hasMessages() {
-        return !messages.isEmpty();
+    public int messageCount() {
+        return messages.size();
+    }
+
+    public void setDoublings(int count) {
+        messages.replaceAll(message -> Batch.Send.of(
+                message.shards(),
+                message.type(),
+                ((Letter) Input.CODEC.decode(message.letter())).withDoublings(count)));
     }
 
     public long bytes() {

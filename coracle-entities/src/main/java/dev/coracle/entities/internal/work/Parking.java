@@ -42,8 +42,8 @@ public final class Parking {
         retries.add(work.retryMillis(), id.number(), RowKeys.parked(id));
     }
 
-    public void retryAt(WorkId id, Stored.Parked work, long timeMillis, boolean forced) {
-        put(id, new Stored.Parked(timeMillis, forced, work.failures(), work.letter(), work.timerRow()));
+    public void force(WorkId id, Stored.Parked work, long timeMillis) {
+        put(id, new Stored.Parked(timeMillis, true, work.failures(), work.letter(), work.timerRow()));
     }
 
     /** Does nothing if there is no such work. */

@@ -9,10 +9,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Finds out how many of a group's state machines respond. A member whose machine hangs still votes and stores entries. Applier thread only. */
 public final class ApplierProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);
+
+    /** The voters get such slots of the calendar in rotation. The second half of each stays unused, since their clocks differ. */
+    private static final long SLOT_MILLIS = 2000;
+
+    private static final Duration REPLY_TIME = Duration.ofMillis(SLOT_MILLIS / 4);
 
     private final Supplier<List<Member>> members;
     private final Caller caller;
@@ -21,6 +27,7 @@ public final class ApplierProbe {
     private List<CompletableFuture<byte[]>> replies = List.of();
     private long askedTerm;
     private long askedNanos;
+    private long askedSlot;
 
     public ApplierProbe(Supplier<List<Member>> members, Caller caller, Proposals proposals) {
         this.members = members;
@@ -28,20 +35,45 @@ public final class ApplierProbe {
         this.proposals = proposals;
     }
 
+    boolean isTimeForRisks(long term, long nowMillis) {
+        List<Long> ids = voters().map(Member::id).sorted().toList();
+        long slot = nowMillis / SLOT_MILLIS;
+        if (ids.size() > 1
+                && (slot % ids.size() != ids.indexOf(proposals.node().id())
+                        || nowMillis % SLOT_MILLIS >= SLOT_MILLIS / 2)) {
+            return false;
+        }
+        if (term != askedTerm || slot != askedSlot) {
+            askedSlot = slot;
+            ask(term);
+        }
+        return replies.stream().allMatch(CompletableFuture::isDone) || isOlderThan(REPLY_TIME);
+    }
+
     double respondingPart(long term) {
-        long nowNanos = proposals.timing().nanoTime();
-        if (term != askedTerm || nowNanos - askedNanos > VALIDITY.toNanos()) {
-            askedTerm = term;
-            askedNanos = nowNanos;
-            byte[] request = new ByteWriter().int64(1).int64(VALIDITY.toNanos()).toByteArray();
-            replies = members.get().stream()
-                    .filter(member -> member.id() != proposals.node().id() && member.role() != Member.Role.LEARNER)
-                    .map(member -> Calls.send(caller, 0, member.address(), CallKind.AWAIT_APPLIED, request, VALIDITY))
-                    .toList();
+        if (term != askedTerm || isOlderThan(VALIDITY)) {
+            ask(term);
         }
         long others = replies.stream()
                 .filter(reply -> reply.isDone() && !reply.isCompletedExceptionally())
                 .count();
         return (others + 1.0) / (replies.size() + 1);
+    }
+
+    private void ask(long term) {
+        askedTerm = term;
+        askedNanos = proposals.timing().nanoTime();
+        byte[] request = new ByteWriter().int64(1).int64(VALIDITY.toNanos()).toByteArray();
+        replies = voters().filter(member -> member.id() != proposals.node().id())
+                .map(member -> Calls.send(caller, 0, member.address(), CallKind.AWAIT_APPLIED, request, VALIDITY))
+                .toList();
+    }
+
+    private boolean isOlderThan(Duration age) {
+        return proposals.timing().nanoTime() - askedNanos > age.toNanos();
+    }
+
+    private Stream<Member> voters() {
+        return members.get().stream().filter(member -> member.role() != Member.Role.LEARNER);
     }
 }

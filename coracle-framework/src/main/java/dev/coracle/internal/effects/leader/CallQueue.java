@@ -154,15 +154,13 @@ final class CallQueue<R extends @Nullable Object> {
         failed.forEach(call -> call.reply.failed(failure));
     }
 
-    /** Fails all calls. The running one may be the reason for the stop, and is not sent to the next leader. */
-    void close(Failure stopped) {
-        setTerm(0, stopped);
+    void failRunning(Failure failure) {
         Waiting<R> last;
         synchronized (this) {
             last = running;
         }
         if (last != null) {
-            refuse(last, Replies.failure(Failure.Kind.REFUSED_TRANSFER, "the call was running when " + stopped.text()));
+            refuse(last, failure);
         }
     }
 

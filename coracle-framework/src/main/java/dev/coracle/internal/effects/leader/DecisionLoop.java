@@ -5,6 +5,7 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.CallTask;
+import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.settings.Version;
@@ -30,6 +31,10 @@ import org.jspecify.annotations.Nullable;
 public final class DecisionLoop<C, R extends @Nullable Object> implements CallTask.Receiver<R> {
     /** Queries and the other groups of the applier's pool wait meanwhile. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** The caller may try again, but this kind is not sent to the next leader by itself. */
+    private static final Failure MACHINE_FAILED = Replies.failure(
+            Failure.Kind.REFUSED_TRANSFER, "the leader's state machine has failed during the call; see its log");
 
     /** What decides whether a turn may begin, and what it may do. */
     public record Conditions(
@@ -116,7 +121,14 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
     }
 
     public void close() {
-        calls.close(proposals.node().notRunning());
+        calls.setTerm(0, proposals.node().notRunning());
+    }
+
+    /** Called when a stop has waited for the applier. A call that still runs may have caused that stop, as with {@code System.exit}. */
+    public void refuseUnfinishedCall() {
+        calls.failRunning(
+                Replies.refused(
+                        "the call had not returned when its leader stopped, and may be the cause, so it is not repeated at another member"));
     }
 
     public void wake() {
@@ -181,6 +193,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
                 rest();
             }
         } catch (RuntimeException | Error e) {
+            calls.failRunning(MACHINE_FAILED);
             stop.accept(e);
         }
     }
@@ -197,7 +210,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
                 return false;
             }
         }
-        Optional<C> command = tracker.asApply(() -> machine.decide(turn));
+        Optional<C> command = tracker.asApply(() -> CallbackDispatcher.withoutWaits(() -> machine.decide(turn)));
         List<CallQueue.Answered<R>> answers = calls.endTurn(turn.term);
         if (answers == null || (command.isEmpty() && answers.isEmpty())) {
             return false;
@@ -306,6 +319,11 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         @Override
         public double respondingPart() {
             return conditions.probe.respondingPart(term);
+        }
+
+        @Override
+        public boolean isTimeForRisks() {
+            return conditions.probe.isTimeForRisks(term, now.toEpochMilli());
         }
 
         @Override

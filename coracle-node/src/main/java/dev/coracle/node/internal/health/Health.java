@@ -38,7 +38,7 @@ public final class Health {
 
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
-    private final String id;
+    private final String name;
     private final long electionTicks;
     private final LogStore store;
     private final OutstandingWrites writes;
@@ -61,7 +61,7 @@ public final class Health {
             ApplierQueue applier,
             ApplierActivity activity,
             Supplier<@Nullable String> snapshotFault) {
-        this.id = Long.toUnsignedString(settings.id);
+        this.name = settings.logPrefix + "node " + Long.toUnsignedString(settings.id);
         this.electionTicks = settings.electionTicks;
         this.store = store;
         this.writes = writes;
@@ -79,9 +79,9 @@ public final class Health {
         boolean stalled = 2 * stalledTicks > HANG_TIMEOUTS * electionTicks;
         recoveryTicksLeft = stalled ? RECOVERY_TIMEOUTS * electionTicks : Math.max(0, recoveryTicksLeft - 1);
         if (applierHangs() && !hung) {
-            LOGGER.warn("node {}: {}{}", id, applierText(), activity.stack());
+            LOGGER.warn("{}: {}{}", name, applierText(), activity.stack());
         } else if (hung && !applierHangs()) {
-            LOGGER.info("node {}: its state machine continues", id);
+            LOGGER.info("{}: its state machine continues", name);
         }
     }
 
@@ -90,7 +90,7 @@ public final class Health {
         return stalledTicks > 1 && activity.isInCall();
     }
 
-    private boolean applierHangs() {
+    public boolean applierHangs() {
         return stalledTicks > HANG_TIMEOUTS * electionTicks;
     }
 

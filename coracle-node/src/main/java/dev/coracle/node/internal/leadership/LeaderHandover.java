@@ -44,6 +44,7 @@ public final class LeaderHandover {
     private static final int MAX_PAUSE_FACTOR = 32;
 
     private final long id;
+    private final String name;
     private final long pauseTicks;
     private final Ticks ticks;
     private final RawNode core;
@@ -89,6 +90,7 @@ public final class LeaderHandover {
             OutstandingWrites writes,
             OpenRequests openRequests) {
         this.id = settings.id;
+        this.name = settings.logPrefix + "node " + Long.toUnsignedString(id);
         this.pauseTicks = (long) PAUSE_TIMEOUTS * settings.electionTicks;
         this.ticks = ticks;
         this.core = core;
@@ -192,12 +194,12 @@ public final class LeaderHandover {
             return; // There is no other voter that could lead.
         }
         if (triedTransfer) {
-            LOGGER.warn("node {} steps down: its disk hangs, and no other node took over", id);
+            LOGGER.warn("{} steps down: its disk hangs, and no other node took over", name);
             enterNextTerm();
         } else {
             LOGGER.warn(
-                    "node {} hands leadership to node {}: no write to its disk has ended for two election timeouts",
-                    id,
+                    "{} hands leadership to node {}: no write to its disk has ended for two election timeouts",
+                    name,
                     Long.toUnsignedString(successor.id()));
             triedTransfer = true;
             core.transferLeader(successor.id());
@@ -213,8 +215,7 @@ public final class LeaderHandover {
      */
     public void stepDownWithoutSuccessor(String fault) {
         if (core.leader() == id) {
-            LOGGER.warn(
-                    "node {} steps down: {}, and too few voters store its entries", Long.toUnsignedString(id), fault);
+            LOGGER.warn("{} steps down: {}, and too few voters store its entries", name, fault);
             enterNextTerm();
         }
     }
@@ -251,7 +252,7 @@ public final class LeaderHandover {
         }
         if (!logged) {
             logged = true;
-            LOGGER.warn("node {} offers leadership to the other voters: {}", Long.toUnsignedString(id), fault);
+            LOGGER.warn("{} offers leadership to the other voters: {}", name, fault);
         }
         offered.add(next.id());
         offering = true;

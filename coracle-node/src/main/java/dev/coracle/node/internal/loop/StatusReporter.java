@@ -86,7 +86,7 @@ final class StatusReporter {
                 warnings,
                 new Vitals(
                         peers.silentPeers(),
-                        peers.toleratedFailures(),
+                        health.applierHangs() ? Math.min(0, peers.toleratedFailures()) : peers.toleratedFailures(),
                         unappliedAge.update(nodeState.leaderCommit(), nodeState.applied(), nowNanos),
                         usableBytes == Long.MAX_VALUE ? -1 : usableBytes));
     }
