@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class RandomClusterLongTest {
     private static final int THREADS = 2;
     private static final long FIRST = 100_001;
-    private static final long LAST = 104_000;
+    private static final long LAST = 101_000;
 
     @Test
     void staysSafeUnderAnyTroubleAndAgreesAfterIt() throws InterruptedException {

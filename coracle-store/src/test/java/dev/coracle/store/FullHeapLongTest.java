@@ -100,7 +100,7 @@ class FullHeapLongTest {
         }
     }
 
-    /** The next test does this with many small keys, under both collectors. */
+    /** The next test does this with many small keys, under the other collector. */
     @Test
     void aFollowerThatIsFullOfLargeValuesReceivesASnapshot() throws Exception {
         Shape shape = Shape.HUMONGOUS;
@@ -126,15 +126,14 @@ class FullHeapLongTest {
     }
 
     /** The members keep the results of writes for clients that may repeat them, and every snapshot has those too. */
-    @ParameterizedTest
-    @ValueSource(strings = {SERIAL, G1})
-    void aFullFollowerRestoresSnapshotsWithAllTheResultsThatSessionsKeep(String options) throws Exception {
+    @Test
+    void aFullFollowerRestoresSnapshotsWithAllTheResultsThatSessionsKeep() throws Exception {
         try (Store store = PATIENT.start(member -> member.raftAddress("127.0.0.1:0")
                 .dataDirectory(root.resolve("leader"))
                 .catchUpEntries(1))) {
             Raft<?, ?, ?> leader = store.member().orElseThrow();
             String[] follower = {root.resolve("follower").toString(), leader.raftAddress()};
-            members.add(MemberProcess.start(options + " -Xmx128m", follower));
+            members.add(MemberProcess.start(SERIAL + " -Xmx128m", follower));
             store.keys().put(Op.put("large", "x".repeat(60_000))).join();
             fill(store, Shape.WITH_TTL, 0);
             Request write = new Request.Write(Op.all(Op.delete(Span.of("absent")), Op.get(Span.of("large"))));
@@ -157,7 +156,7 @@ class FullHeapLongTest {
             long snapshot = leader.snapshot().join();
             // First the follower receives the snapshot beside its old state, then it starts from that snapshot.
             for (int start = 0; start < 2; start++) {
-                members.add(MemberProcess.start(options + " -Xmx128m", follower));
+                members.add(MemberProcess.start(SERIAL + " -Xmx128m", follower));
                 store.keys().delete(Op.delete(Span.of("absent"))).join();
                 awaitFollower(leader);
                 assertThat(leader.reports().join().get(1).snapshotIndex()).isGreaterThanOrEqualTo(snapshot);

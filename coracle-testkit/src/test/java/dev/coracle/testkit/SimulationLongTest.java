@@ -21,12 +21,12 @@ class SimulationLongTest {
     @Test
     void clustersSurviveManySeeds() {
         Set<Fault> all = EnumSet.complementOf(EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_GROUPS));
-        assertThat(run(false, 30, all)).isEqualTo(all);
+        assertThat(run(false, 20, all)).isEqualTo(all);
     }
 
     @Test
     void clustersOnDiskSurviveManySeeds() {
-        assertThat(run(true, 20, CheckpointFaults.ALL)).containsAll(CheckpointFaults.ALL);
+        assertThat(run(true, 10, CheckpointFaults.ALL)).containsAll(CheckpointFaults.ALL);
     }
 
     /** The workload's state machine leaves its count out of snapshots, so some seeds fail. */

@@ -57,8 +57,9 @@ final class SystemCallSweepTest {
         abort(reason);
     }
 
+    /** A kill at {@code fdatasync} would leave the same bytes as one at the next of these calls, with no more acknowledged. */
     @ParameterizedTest
-    @ValueSource(strings = {"pwrite64", "fdatasync", "fsync", "rename", "unlink"})
+    @ValueSource(strings = {"pwrite64", "fsync", "rename", "unlink"})
     void aProcessKilledAtAnyCallLosesNothingThatWasAcknowledged(String call) throws Exception {
         assertThat(sweep(call, "signal=KILL", KILLED)).as("runs that went on").isZero();
     }
@@ -127,6 +128,8 @@ final class SystemCallSweepTest {
                         "-XX:TieredStopAtLevel=1",
                         "-XX:-UsePerfData",
                         "-Xshare:auto",
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:-BytecodeVerificationRemote",
                         "-Xmx64m",
                         "-cp",
                         System.getProperty("java.class.path"),

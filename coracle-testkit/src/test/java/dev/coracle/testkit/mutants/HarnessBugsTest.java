@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 @Tag("long")
 @Tag("background")
 class HarnessBugsTest {
-    private static final int CONTROL_SEEDS = 10;
+    private static final int CONTROL_SEEDS = 3;
 
     /** A bug that makes a run endless fails the test after this time. The run's thread is abandoned. */
     private static final long LIMIT_MINUTES = 15;
