@@ -141,6 +141,27 @@ class HarmfulJobsTest {
     }
 
     @Test
+    void aClassThatWasBlamedWithAHarmfulOneIsTriedApartFromIt() {
+        MapShard other = shards.get(1);
+        schedule(first, "ann", 1, fatal);
+        schedule(other, "bob", 1, new Book(2));
+        ends.add(0);
+        // Both shards log their marks before either runs its job.
+        for (second = 1; second < 50; second++) {
+            for (int batches = 0; batches < 4 && !hasEnded; batches++) {
+                step(first);
+                step(other);
+            }
+            if (hasEnded) {
+                hasEnded = false;
+                ends.add(second);
+            }
+        }
+        assertThat(ends).hasSize(3);
+        assertThat(booked).containsExactly(2L);
+    }
+
+    @Test
     void innocentJobsRunAlthoughAHostStaysLost() {
         schedule(first, "ann", 1, fatal);
         schedule(shards.get(1), "bob", 10, harmless);

@@ -110,7 +110,7 @@ final class JobQueue {
         put(job, batch.nowMillis + pauseMillis, failures);
     }
 
-    /** Parks a job without an attempt, at least until a time. One that has waited long is looked at less often, since each look writes its row. */
+    /** Parks a job without an attempt, until a time. If that has passed, the pause grows with its wait, since each look writes its row. */
     void postpone(Job job, long earliestMillis) {
         Stored.Parked parked = job.parked();
         Stored.Failures failures = parked != null
@@ -121,7 +121,10 @@ final class JobQueue {
                         0,
                         "it has not run, since another " + job.commandClass() + " may have hung or ended a leader");
         long pauseMillis = Math.min((batch.nowMillis - failures.sinceMillis()) / 4, MAX_POSTPONEMENT_MILLIS);
-        put(job, Math.max(earliestMillis, batch.nowMillis + Math.max(1000, pauseMillis)), failures);
+        put(
+                job,
+                earliestMillis > batch.nowMillis ? earliestMillis : batch.nowMillis + Math.max(1000, pauseMillis),
+                failures);
     }
 
     private void put(Job job, long retryMillis, Stored.Failures failures) {

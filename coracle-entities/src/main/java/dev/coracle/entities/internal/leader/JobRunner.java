@@ -96,7 +96,7 @@ final class JobRunner {
         Progress.Suspicion suspicion = classes.against(job);
         boolean isRisky = suspicion != null || job.endedLeaders() > 0;
         boolean needsMark = isRisky || suspects.includes(job);
-        long earliestMillis = suspicion == null ? batch.nowMillis : SuspectedClasses.endOfPause(suspicion);
+        long earliestMillis = suspicion == null ? batch.nowMillis : classes.nextTryMillis(suspicion);
         boolean waits = earliestMillis > batch.nowMillis
                 || ((needsMark || job.parked() != null) && classes.isUnfinishedElsewhere(job));
         if (isRisky && !waits) {

@@ -5,6 +5,8 @@ import dev.coracle.entities.internal.format.Progress.Suspicion;
 import dev.coracle.entities.internal.work.BatchDraft;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class SuspectedClasses {
     private static final long SECOND = 1000;
     private static final long MINUTE = 60 * SECOND;
+
+    /** Long enough for each of five replicas to have its time for risks. */
+    private static final long PERIOD_MILLIS = 10 * SECOND;
 
     /**
      * Times since the end of a leader.
@@ -45,10 +50,30 @@ final class SuspectedClasses {
         if (own.isEmpty() && neighbours.isEmpty()) {
             return null;
         }
-        return Stream.concat(own.stream(), neighbours.stream().flatMap(other -> other.suspicions().stream()))
-                .filter(each -> !hasExpired(each) && each.commandClass().equals(job.commandClass()))
+        return all().filter(each -> each.commandClass().equals(job.commandClass()))
                 .max(Comparator.comparingLong(SuspectedClasses::endOfPause))
                 .orElse(null);
+    }
+
+    /**
+     * When a class may be tried. Those whose pauses have ended get periods in rotation. Otherwise a harmless class that another shard was running
+     * when the host ended would be tried together with the harmful one, and be blamed each time.
+     */
+    long nextTryMillis(Suspicion suspicion) {
+        if (endOfPause(suspicion) > nowMillis) {
+            return endOfPause(suspicion);
+        }
+        Map<String, Long> pauses =
+                all().collect(Collectors.toMap(Suspicion::commandClass, SuspectedClasses::endOfPause, Math::max));
+        pauses.values().removeIf(end -> end > nowMillis);
+        int place = pauses.keySet().stream().sorted().toList().indexOf(suspicion.commandClass());
+        long period = nowMillis / PERIOD_MILLIS;
+        return (period + Math.floorMod(place - period, pauses.size())) * PERIOD_MILLIS;
+    }
+
+    private Stream<Suspicion> all() {
+        return Stream.concat(own.stream(), neighbours.stream().flatMap(other -> other.suspicions().stream()))
+                .filter(each -> !hasExpired(each));
     }
 
     /** Whether a neighbour's job of the same class should have returned by now. Its next leader may not be elected yet. */
@@ -85,7 +110,7 @@ final class SuspectedClasses {
         return job.endedLeaders() >= STAGES.size() || (known != null && ageOf(known) < stageOf(known).patienceMillis);
     }
 
-    static long endOfPause(Suspicion suspicion) {
+    private static long endOfPause(Suspicion suspicion) {
         return suspicion.timeMillis() + stageOf(suspicion).pauseMillis;
     }
 
