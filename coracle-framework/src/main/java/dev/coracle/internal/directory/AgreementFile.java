@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed} of a member or a replica: the range, and a CRC-32C of it and of its owner. A running member never syncs it, since
- * a member without it still warns. That of an earlier owner of the directory fails the checksum.
+ * The file {@code effects-agreed} of a member or a replica: the range, and a CRC-32C of it and of its owner. A running member syncs it only when
+ * it creates it: the voters know what a power failure takes from its end, and an only voter needs just to know that nobody has deleted it.
+ * That of an earlier owner of the directory fails the checksum.
  *
  * @param owner differs between any two members that use one directory. A recovery keeps it, as it keeps the log
  */
@@ -52,8 +53,8 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
 
     @Override
     public void write(Range agreed) {
-        try (DiskFile file = openForWriting()) {
-            file.write(encode(agreed), 0);
+        try {
+            overwrite(agreed, false);
         } catch (IOException e) {
             LOG.debug("{} cannot be written: {}", directory.resolve(NAME), e.toString());
         }
@@ -64,10 +65,8 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
         if (read().equals(Range.EMPTY) && agreed.equals(Range.EMPTY)) {
             return;
         }
-        try (DiskFile file = openForWriting()) {
-            file.write(encode(agreed), 0);
-            file.sync();
-            disk.syncDirectory(directory);
+        try {
+            overwrite(agreed, true);
         } catch (IOException e) {
             throw ClusterFile.ioFailure("write", directory.resolve(NAME), e);
         }
@@ -80,13 +79,23 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
         }
     }
 
-    private DiskFile openForWriting() throws IOException {
+    private void overwrite(Range agreed, boolean syncs) throws IOException {
         try {
-            return disk.open(directory.resolve(NAME), Disk.Mode.WRITE);
+            writeFile(Disk.Mode.WRITE, agreed, syncs);
         } catch (NoSuchFileException first) {
             // Others rely on a directory being durable if it exists.
             disk.createDurably(directory);
-            return disk.open(directory.resolve(NAME), Disk.Mode.CREATE_NEW);
+            writeFile(Disk.Mode.CREATE_NEW, agreed, true);
+        }
+    }
+
+    private void writeFile(Disk.Mode mode, Range agreed, boolean syncs) throws IOException {
+        try (DiskFile file = disk.open(directory.resolve(NAME), mode)) {
+            file.write(encode(agreed), 0);
+            if (syncs) {
+                file.sync();
+                disk.syncDirectory(directory);
+            }
         }
     }
 

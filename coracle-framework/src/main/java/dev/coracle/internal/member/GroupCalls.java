@@ -11,6 +11,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.ChangeCheck;
 import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
@@ -39,6 +40,7 @@ public final class GroupCalls {
     private final SnapshotTaker snapshots;
     private final LocalDigest digest;
     private final ClockCheck clocks;
+    private final ChangeCheck changes;
     private final World.Worker worker;
     private final Timing timing;
 
@@ -51,6 +53,7 @@ public final class GroupCalls {
             SnapshotTaker snapshots,
             LocalDigest digest,
             ClockCheck clocks,
+            ChangeCheck changes,
             World.Worker worker,
             Timing timing) {
         this.identity = identity;
@@ -61,6 +64,7 @@ public final class GroupCalls {
         this.snapshots = snapshots;
         this.digest = digest;
         this.clocks = clocks;
+        this.changes = changes;
         this.worker = worker;
         this.timing = timing;
     }
@@ -84,10 +88,8 @@ public final class GroupCalls {
     private void dispatch(long from, int kind, byte[] request, Responder responder) throws MalformedException {
         ByteReader in = new ByteReader(request);
         switch (CallKind.of(kind)) {
-            case AWAIT_APPLIED -> {
-                long index = in.int64("index");
-                withDeadline(in, responder, deadlineNanos -> awaitApplied(index, deadlineNanos, responder));
-            }
+            case AWAIT_APPLIED -> whenApplied(in, responder, () -> confirmApplied(responder));
+            case AGREEMENT -> whenApplied(in, responder, () -> responder.answer(changes.answer()));
             case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
             case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
             case MEMBERS -> members(responder);
@@ -136,14 +138,22 @@ public final class GroupCalls {
         responder.answer(list.encode());
     }
 
-    private void awaitApplied(long index, long deadlineNanos, Responder responder) {
-        node.readAt(
-                index,
-                deadlineNanos,
-                Replies.of(
-                        applied -> responder.answer(new byte[0]),
-                        failure -> responder.unknown(
-                                Ids.nameOf(node.id()) + " has not applied " + index + ": " + failure.text())));
+    /** Reads an index and a deadline, and runs {@code answer} on the applier once that entry is applied. */
+    private void whenApplied(ByteReader in, Responder responder, Runnable answer) throws MalformedException {
+        long index = in.int64("index");
+        Reply<Long> reply = Replies.of(
+                applied -> answer.run(),
+                failure ->
+                        responder.unknown(Ids.nameOf(node.id()) + " has not applied " + index + ": " + failure.text()));
+        withDeadline(in, responder, deadlineNanos -> node.readAt(index, deadlineNanos, reply));
+    }
+
+    private void confirmApplied(Responder responder) {
+        if (changes.delaysPromotion()) {
+            responder.unknown(Ids.nameOf(node.id()) + ": " + ChangeCheck.IN_DOUBT);
+        } else {
+            responder.answer(new byte[0]);
+        }
     }
 
     private void snapshot(long deadlineNanos, Responder responder) {

@@ -39,6 +39,9 @@ public interface GroupContext {
     /** Used by one thread at a time. */
     RandomGenerator random();
 
+    /** When the member or its host was started, by the monotonic clock. */
+    long processStartNanos();
+
     GroupStorage storage();
 
     GroupContacts contacts();

@@ -8,6 +8,7 @@ import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Admission;
 import dev.coracle.internal.effects.leader.ApplierProbe;
 import dev.coracle.internal.effects.leader.BeginPolicy;
+import dev.coracle.internal.effects.leader.ChangeCheck;
 import dev.coracle.internal.effects.leader.ClockCheck;
 import dev.coracle.internal.effects.leader.ClockHandover;
 import dev.coracle.internal.effects.leader.ClockPeers;
@@ -39,6 +40,7 @@ import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.CommandTracker;
+import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.version.VersionGate;
 import java.util.List;
 import java.util.function.Supplier;
@@ -52,6 +54,7 @@ public final class GroupEffects implements AutoCloseable {
     final MessageIntake<?> intake;
     private final EffectLoop work;
     final ClockCheck clocks;
+    final ChangeCheck changes;
 
     /** Null unless the machine is a {@link DecidingStateMachine}. */
     private final @Nullable DecisionLoop<?, ?> decisions;
@@ -66,7 +69,7 @@ public final class GroupEffects implements AutoCloseable {
     <C, R extends @Nullable Object> GroupEffects(
             Settings<C, R, ?> settings,
             EffectRules<?, ?> rules,
-            Supplier<Version> logged,
+            Supplier<Membership> membership,
             CommandTracker tracker,
             MemberResources resources,
             NodeSlot node,
@@ -75,6 +78,7 @@ public final class GroupEffects implements AutoCloseable {
             VersionGate gate,
             Supplier<@Nullable TaskContext> tasks) {
         GroupIdentity identity = context.identity();
+        Supplier<Version> logged = () -> membership.get().table().required();
         EntryClock clock = new EntryClock(node, resources.timing, resources.timer);
         Proposals proposals = new Proposals(node, resources.timing, clock);
         state = rules.state();
@@ -98,12 +102,24 @@ public final class GroupEffects implements AutoCloseable {
                 proposals,
                 worker,
                 resources.log);
+        changes = new ChangeCheck(
+                rules.detector(),
+                membership,
+                context.contacts(),
+                context.caller(),
+                proposals,
+                resources.timer,
+                context.processStartNanos(),
+                resources.lifecycle::fail,
+                this::wake);
+        rules.detector().onDoubt(changes::begin);
         work = new EffectLoop(
                 beginPolicy,
                 addresses,
                 dispatcher,
                 new TimerFiring(state, closure, limits, pacer, proposals, worker),
                 version,
+                changes,
                 new DigestLogger(
                         state, settings.deciding() != null, rules.detector()::loggedVersion, proposals, worker),
                 new KeyExpiry(state, proposals, worker),

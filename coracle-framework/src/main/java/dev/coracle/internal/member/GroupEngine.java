@@ -17,6 +17,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.effects.leader.ChangeCheck;
 import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupContacts;
@@ -155,7 +156,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         effects = new GroupEffects(
                 settings,
                 rules,
-                replica::required,
+                replica::membership,
                 replica.tracker(),
                 resources,
                 node,
@@ -204,7 +205,17 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 effects.intake,
                 effects.control());
         calls = new GroupCalls(
-                context.identity(), node, view, tasks, status, snapshots, digest, effects.clocks, worker, timing);
+                context.identity(),
+                node,
+                view,
+                tasks,
+                status,
+                snapshots,
+                digest,
+                effects.clocks,
+                effects.changes,
+                worker,
+                timing);
         Sender sender = Sender.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
         queryRoute = new RemoteRoute(
@@ -294,6 +305,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         .toList(),
                 context::hostedGroups,
                 () -> context.protocol().lacksVote(),
+                () -> effects.changes.isInDoubt() ? ChangeCheck.IN_DOUBT : "",
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,

@@ -416,6 +416,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         private final DialectRules dialect;
         private final GroupStorage storage;
         private final VersionRaise raise;
+        private final long startNanos = timing.nanoTime();
 
         RootContext(GroupIdentity identity, DialectRules dialect, GroupStorage storage, VersionRaise raise) {
             this.identity = identity;
@@ -442,6 +443,11 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         @Override
         public RandomGenerator random() {
             return world.random();
+        }
+
+        @Override
+        public long processStartNanos() {
+            return startNanos;
         }
 
         @Override

@@ -132,6 +132,9 @@ public enum CallKind {
     /** Returns the receiver's calendar time in milliseconds, and whether a majority has agreed with that calendar. */
     TIME(83, Role.MEMBER, Purpose.OPERATION),
 
+    /** Waits like {@link #AWAIT_APPLIED}, and returns since when the receiver's effects agree with the log; see {@code ChangeVote}. */
+    AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
+
     /** Returns a host's {@code HostProfile}. */
     HOST_PROFILE(90, Role.MEMBER, Purpose.OPERATION),
 

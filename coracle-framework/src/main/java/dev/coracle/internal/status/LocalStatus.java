@@ -37,6 +37,10 @@ public final class LocalStatus {
     private final Supplier<List<Usage>> usage;
     private final Supplier<HostedGroups> groups;
     private final BooleanSupplier lacksVote;
+
+    /** Why the member's effects keep it unready; empty if they do not. */
+    private final Supplier<String> effectsReason;
+
     private final Heap heap;
     private final LongSupplier sessionBytes;
     private final Timing timing;
@@ -53,6 +57,7 @@ public final class LocalStatus {
             Supplier<List<Usage>> usage,
             Supplier<HostedGroups> groups,
             BooleanSupplier lacksVote,
+            Supplier<String> effectsReason,
             Heap heap,
             LongSupplier sessionBytes,
             Timing timing,
@@ -67,6 +72,7 @@ public final class LocalStatus {
         this.usage = usage;
         this.groups = groups;
         this.lacksVote = lacksVote;
+        this.effectsReason = effectsReason;
         this.heap = heap;
         this.sessionBytes = sessionBytes;
         this.timing = timing;
@@ -106,9 +112,8 @@ public final class LocalStatus {
 
     /** Until a joiner votes, its cluster may have one voter too few to lose the next. */
     private String unreadyReason(NodeStatus status) {
-        return status.unreadyReason().isEmpty() && lacksVote.getAsBoolean()
-                ? "it has joined, and does not vote yet"
-                : status.unreadyReason();
+        String reason = status.unreadyReason().isEmpty() ? effectsReason.get() : status.unreadyReason();
+        return reason.isEmpty() && lacksVote.getAsBoolean() ? "it has joined, and does not vote yet" : reason;
     }
 
     /** Builds this member's report. May block, because it queries the free disk space. */

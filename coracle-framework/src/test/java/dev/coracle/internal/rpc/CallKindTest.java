@@ -54,6 +54,7 @@ class CallKindTest {
             83 TIME member essential
             84 CALL_MACHINE client state settled
             85 ADMINISTER_MACHINE administrator essential
+            86 AGREEMENT member essential
             90 HOST_PROFILE member essential
             91 PLACEMENT administrator essential
             92 MOVE_REPLICA administrator essential

@@ -10,6 +10,7 @@ public final class EffectLoop {
     private final OutboxDispatcher dispatcher;
     private final TimerFiring timers;
     private final LogVersion version;
+    private final ChangeCheck changes;
     private final DigestLogger digests;
     private final KeyExpiry keys;
     private final Proposals proposals;
@@ -33,6 +34,7 @@ public final class EffectLoop {
             OutboxDispatcher dispatcher,
             TimerFiring timers,
             LogVersion version,
+            ChangeCheck changes,
             DigestLogger digests,
             KeyExpiry keys,
             Proposals proposals,
@@ -42,6 +44,7 @@ public final class EffectLoop {
         this.dispatcher = dispatcher;
         this.timers = timers;
         this.version = version;
+        this.changes = changes;
         this.digests = digests;
         this.keys = keys;
         this.proposals = proposals;
@@ -84,6 +87,9 @@ public final class EffectLoop {
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
         version.advance(again);
+        if (changes.isInDoubt()) {
+            return;
+        }
         digests.advance(again);
         if (!proposals.clock().isChecked()) {
             return;

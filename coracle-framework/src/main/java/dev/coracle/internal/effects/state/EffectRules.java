@@ -147,7 +147,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
             } else if (decoded instanceof EffectEntry.Fire || decoded instanceof EffectEntry.FireTimer) {
                 result = fire(entry, decoded, commands);
             } else if (decoded instanceof EffectEntry.Digest digest) {
-                compare(digest);
+                compare(digest, entry);
             } else if (decoded instanceof EffectEntry.StartRecording) {
                 detector.start();
                 change(entry, decoded);
@@ -162,10 +162,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return result;
     }
 
-    private void compare(EffectEntry.Digest entry) {
+    private void compare(EffectEntry.Digest entry, EntryInfo info) {
         if (state.digests.isNext(entry)) {
             // In this order, since a leader carries out the effects as soon as they count as recorded.
-            detector.onDigest(entry, state.digests.agreesWith(entry));
+            detector.onDigest(entry, info, state.digests.agreesWith(entry));
             synchronized (state) {
                 state.digests.recordTo(entry.last());
             }
@@ -378,7 +378,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     /** A snapshot from before the effects could not be told from one of an application that has run without them. */
     @Override
     public boolean mayPin() {
-        return (!activeFromStart || state.origin.active()) && !detector.replays(state.recordedIndex());
+        return (!activeFromStart || state.origin.active()) && detector.mayPin(state.recordedIndex());
     }
 
     @Override
@@ -395,7 +395,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
             state.restore(data);
         }
         if (state.isRecording()) {
-            detector.start();
+            detector.onRestore();
         }
         hasHistory = true;
         requireFittingMachine();

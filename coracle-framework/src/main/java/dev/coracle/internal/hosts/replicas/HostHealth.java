@@ -116,8 +116,8 @@ public final class HostHealth implements HostedGroups {
             return root.activity().unreadyReason();
         }
         // Unlike after other stops, the deployment must not go on to the next host.
-        for (ReplicaSlot slot : replicas.own()) {
-            if (slot.status().contradictsLog()) {
+        for (ReplicaSlot slot : replicas.slots()) {
+            if (slot.contradictsLog()) {
                 return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
             }
         }

@@ -50,6 +50,11 @@ record ReplicaContext(
     }
 
     @Override
+    public long processStartNanos() {
+        return root.processStartNanos();
+    }
+
+    @Override
     public Caller caller() {
         return network;
     }

@@ -60,6 +60,9 @@ public final class ReplicaSlot {
     /** Whether the catalogue has deleted the group. A successor of its name gets another slot. */
     private volatile boolean deleted;
 
+    /** Whether the last replica has contradicted the log before it could vote, and was dropped with its move. Changed only by the worker. */
+    private volatile boolean hasContradicted;
+
     /** After the deletion: completes when the replica is down, with the voters that it knew. */
     private final CompletableFuture<List<Long>> down = new CompletableFuture<>();
 
@@ -171,6 +174,8 @@ public final class ReplicaSlot {
         if (successor == null || successor.key() != old.key()) {
             drop(old);
         }
+        hasContradicted =
+                successor == null && status().contradictsLog() && !lastVoters().contains(old.memberId());
         state = new SlotState.Vacant();
         factory.heap().onRelease();
         return true;
@@ -212,6 +217,7 @@ public final class ReplicaSlot {
                 StartedReplica replica =
                         factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
                 state = new SlotState.Started(wanted, replica, null);
+                hasContradicted = false;
                 announceStart();
                 var unused = replica.lifecycle().stopped().thenAccept(reason -> onStopped(replica, reason));
             }
@@ -368,6 +374,11 @@ public final class ReplicaSlot {
     boolean leads() {
         GroupEngine<?, ?, ?> engine = running();
         return engine != null && engine.node().leader() == engine.node().id();
+    }
+
+    /** Whether this host's application contradicts the group's log. Undoing the move that has shown it changes nothing about that. */
+    boolean contradictsLog() {
+        return status().contradictsLog() || hasContradicted;
     }
 
     public boolean lacksType() {

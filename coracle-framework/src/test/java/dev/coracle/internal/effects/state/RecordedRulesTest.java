@@ -127,6 +127,10 @@ class RecordedRulesTest {
             Member follower = new Member(0, 2, warned).command("a 100");
             follower.log(recorded);
             assertThat(follower.rules.detector().warnings()).hasSize(1);
+            if (start == 0) {
+                assertThat(follower.rules.mayPin()).isFalse();
+                follower.rules.detector().accept();
+            }
             assertThat(follower.rules.mayPin()).isTrue();
         }
     }

@@ -53,7 +53,7 @@ public final class Course implements AutoCloseable {
         groupOperations = new GroupOperations(site, fleet, groups, waiting, business);
         hostOperations = new HostOperations(site, fleet, groups, waiting);
         repairs = new Repairs(site, fleet, waiting, business.reports());
-        deployments = new Deployments(fleet, groups, waiting, repairs, business);
+        deployments = new Deployments(site, fleet, groups, waiting, repairs, business);
         backups = new Backups(site, fleet, groups, waiting, business.reports());
         restores = new Restores(site, fleet, groups, waiting, backups, repairs, business);
         effects = new EffectOperations(fleet, groups, waiting, business);

@@ -1,20 +1,24 @@
 package dev.coracle.testkit.internal.operations;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.RaftStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Deploys releases of the application. Each operation tells whether it has taken place. */
-record Deployments(Fleet fleet, Groups groups, Waiting waiting, Repairs repairs, Business business) {
+record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repairs repairs, Business business) {
     /** From this level on, the log records effects. */
     private static final int RECORDING_LEVEL = 8;
 
     static final String DIFFERENCE = "other effects than the log records";
+    private static final Pattern LAST_DIFFERING = Pattern.compile("(\\d+) " + DIFFERENCE);
     private static final Pattern SKIP = Pattern.compile("skipEntry set to \"([^\"]+)\"");
 
     boolean deploy() {
@@ -49,20 +53,91 @@ record Deployments(Fleet fleet, Groups groups, Waiting waiting, Repairs repairs,
                     () -> waiting.get(fleet.client().placement()).moving());
             awaitCanStop(machine);
             business.reports().beforeTrial();
-            fleet.setRelease(new Release(old.version() + 1, 1 + random.nextInt(100), old.fixedBugs()));
-            fleet.restart(machine);
-            waiting.pause(20 + random.nextInt(40));
+            int mistake = 1 + random.nextInt(100);
+            if (random.nextBoolean()) {
+                fleet.setRelease(new Release(old.version() + 1, mistake, old.fixedBugs()));
+                fleet.restart(machine);
+                waiting.pause(20 + random.nextInt(40));
+            } else {
+                tryOnNewReplicas(machine, new Release(old.version(), mistake, old.fixedBugs()), random);
+            }
             Set<String> warned = new TreeSet<>(warningGroups());
             fleet.setRelease(old);
             fleet.restart(machine);
-            fleet.awaitReady(machine);
-            warned.addAll(warningGroups());
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
+            waiting.untilNone("going back on machine " + machine, () -> {
+                warned.addAll(warningGroups());
+                // The previous release stops where the wrong one has led under the same version, or has written a
+                // snapshot.
+                stoppedOn(machine).forEach(repairs::mend);
+                List<RaftStatus> unready = fleet.unready(machine);
+                if (unready.toString().contains("start the previous one")
+                        && stoppedOn(machine).isEmpty()) {
+                    // The stopped replica has gone with its move.
+                    fleet.restart(machine);
+                }
+                return unready;
+            });
+            warned.addAll(warningGroups());
             warned.forEach(group -> repairs.renew(group, machine, random));
             business.reports().afterTrial(warned);
             groups.existing().forEach(this::read);
             return true;
         });
+    }
+
+    /** Gives new replicas to a wrong release that has kept its version. None of them may run on with another past. */
+    private void tryOnNewReplicas(int machine, Release wrong, SplittableRandom random) {
+        // After an earlier mistake the voters themselves may differ from the log.
+        Map<String, Long> past = fleet.hadMistake()
+                ? Map.of()
+                : fleet.sightings().stream()
+                        .map(Fleet.Sighting::status)
+                        .collect(Collectors.toMap(GroupStatus::name, GroupStatus::commit, Math::max));
+        waiting.pause(20);
+        long id = fleet.idOf(machine);
+        fleet.setRelease(wrong);
+        if (random.nextBoolean()) {
+            waiting.untilNone(
+                    "can-stop " + id,
+                    () -> waiting.get(fleet.client().canStop(id)).newVolumeRefusals());
+            waiting.get(site.stop(machine));
+            site.wipe(machine);
+            fleet.beginJoin(machine, id);
+            site.note("the new volume is host " + fleet.idOf(machine));
+        } else {
+            fleet.restart(machine);
+            waiting.pause(30);
+            stoppedOn(machine)
+                    .forEach(group -> waiting.attempt(
+                            "repair " + group, () -> fleet.client().repair(group, id)));
+            waiting.call("placement", () -> fleet.client().placement()).groups().stream()
+                    .filter(group -> !group.hosts().contains(id))
+                    .forEach(group -> waiting.attempt(
+                            "move " + group,
+                            () -> fleet.client().move(group.name(), Groups.any(group.hosts(), random), id)));
+        }
+        waiting.pause(60 + random.nextInt(40));
+        waiting.untilNone(
+                "stopping the changed replicas",
+                () -> fleet.sightings().stream()
+                        .filter(replica -> replica.machine() == machine && !replica.hasStopped())
+                        .map(Fleet.Sighting::status)
+                        .filter(status -> differsUpTo(status, past.getOrDefault(status.name(), 0L)))
+                        .toList());
+    }
+
+    private static boolean differsUpTo(GroupStatus replica, long index) {
+        Matcher warning = LAST_DIFFERING.matcher(replica.warnings().toString());
+        return warning.find() && Long.parseLong(warning.group(1)) <= index;
+    }
+
+    private List<String> stoppedOn(int machine) {
+        return fleet.sightings().stream()
+                .filter(replica ->
+                        replica.machine() == machine && replica.problem().contains(DIFFERENCE))
+                .map(replica -> replica.status().name())
+                .toList();
     }
 
     private List<String> warningGroups() {

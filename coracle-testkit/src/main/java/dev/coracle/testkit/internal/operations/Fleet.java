@@ -107,6 +107,11 @@ final class Fleet implements AutoCloseable {
 
     /** @param replaces the id of a lost host, or 0 */
     void join(int machine, long replaces) {
+        beginJoin(machine, replaces);
+        awaitReady(machine);
+    }
+
+    void beginJoin(int machine, long replaces) {
         String[] others = machines().stream()
                 .filter(other -> other != machine)
                 .map(site::address)
@@ -116,7 +121,6 @@ final class Fleet implements AutoCloseable {
                 builder -> replaces == 0
                         ? builder.join(others)
                         : builder.join(others).replaces(replaces));
-        awaitReady(machine);
     }
 
     void start(int machine, UnaryOperator<RaftHostBuilder> mode) {
@@ -165,11 +169,14 @@ final class Fleet implements AutoCloseable {
     }
 
     void awaitReady(int machine) {
-        waiting.untilNone("the start of machine " + machine, () -> {
-            RaftStatus status =
-                    waiting.get(site.within(machine, host -> host.memberStatus().join()));
-            return status.isReady() ? List.of() : List.of(status);
-        });
+        waiting.untilNone("the start of machine " + machine, () -> unready(machine));
+    }
+
+    /** The status of a machine's host, unless that is ready. */
+    List<RaftStatus> unready(int machine) {
+        RaftStatus status =
+                waiting.get(site.within(machine, host -> host.memberStatus().join()));
+        return status.isReady() ? List.of() : List.of(status);
     }
 
     void stopAll() {

@@ -104,7 +104,7 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     }
 
     /** Does what the manual says until the group is sound, and returns what that took. */
-    private Set<Operation> mend(String group) {
+    Set<Operation> mend(String group) {
         Set<Operation> done = EnumSet.noneOf(Operation.class);
         waiting.untilNone("mending " + group, () -> {
             List<Fleet.Sighting> replicas = fleet.sightings(group);

@@ -1,0 +1,440 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
+import dev.coracle.GroupRestore;
+import dev.coracle.GroupStatus;
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StoppedHost;
+import dev.coracle.StoppedMember;
+import dev.coracle.World;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Topic;
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An application that emits one more event, under the same version, meets a log of the previous one. */
+class ChangedApplicationTest {
+    private static final Topic<Long> PAID = Topic.of("paid", Codec.int64());
+    private static final Path DATA = Path.of("/data");
+    private static final String ADVICE = "start the previous application";
+    private static final int PREVIOUS = 1;
+    private static final int CHANGED = 2;
+    private static final int DAMAGED = -1;
+
+    private final ScriptedMachines machines = new ScriptedMachines(4);
+    private final ByteArrayOutputStream backup = new ByteArrayOutputStream();
+    private final List<Long> published = new ArrayList<>();
+    private boolean onDisk;
+
+    private static class Payer implements ActiveStateMachine<Long, Long> {
+        final int events;
+
+        Payer(int events) {
+            this.events = events;
+        }
+
+        @Override
+        public Long apply(Long cents, Effects<Long> effects) {
+            IntStream.range(0, cents == 0 ? 0 : events).forEach(event -> effects.emit(PAID, cents));
+            return cents;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    private static final class DiskPayer extends Payer implements DiskStateMachine<Long, Long> {
+        private final Disk disk;
+
+        DiskPayer(int events, Disk disk) {
+            super(events);
+            this.disk = disk;
+        }
+
+        @Override
+        public void open(Path directory) throws IOException {
+            if (events == DAMAGED) {
+                throw new IOException("the test has damaged this replica");
+            }
+        }
+
+        @Override
+        public void checkpoint(Path target) throws IOException {
+            disk.createDurably(target);
+            disk.open(target.resolve("state"), Disk.Mode.CREATE_NEW).close();
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @AfterEach
+    void close() {
+        machines.close();
+    }
+
+    private Payer payer(int events, World world) {
+        return onDisk ? new DiskPayer(events, world.disk()) : new Payer(events);
+    }
+
+    private GroupType<Long, Long, Payer> type(int events, World world) {
+        return GroupType.of("payer", group -> payer(events, world), Codec.int64(), Codec.int64());
+    }
+
+    private Raft<Long, Long, Payer> member(int events) {
+        return member(0, events);
+    }
+
+    /** All but the first join. */
+    private Raft<Long, Long, Payer> member(int machine, int events) {
+        return machines.boot(machine, world -> {
+            var builder = Raft.builder(payer(events, world), Codec.int64(), Codec.int64())
+                    .raftAddress(machines.address(machine))
+                    .dataDirectory(DATA)
+                    .segmentBytes(1 << 18);
+            return (machine == 0 ? builder : builder.join(machines.address(0))).start(world);
+        });
+    }
+
+    private RaftHost host(int machine, int events, Member... founders) {
+        return host(machine, events, builder -> founders.length == 0 ? builder : builder.members(List.of(founders)));
+    }
+
+    private RaftHost host(int machine, int events, UnaryOperator<RaftHostBuilder> mode) {
+        return machines.boot(
+                machine,
+                world -> mode.apply(RaftHost.builder()
+                                .raftAddress(machines.address(machine))
+                                .dataDirectory(DATA)
+                                .segmentBytes(1 << 18)
+                                .publisher(
+                                        PAID,
+                                        Publisher.blocking(
+                                                batch -> batch.forEach(event -> published.add(event.value()))))
+                                .group("buyer", type(events, world).replicas(3)))
+                        .start(world));
+    }
+
+    private RaftHost founder(int machine, int events) {
+        return host(
+                machine,
+                events,
+                IntStream.range(0, 3)
+                        .mapToObj(each -> Member.voter(each + 1, machines.address(each)))
+                        .toArray(Member[]::new));
+    }
+
+    private List<RaftHost> found() {
+        List<RaftHost> hosts = IntStream.range(0, 3)
+                .mapToObj(machine -> founder(machine, PREVIOUS))
+                .toList();
+        machines.ask(client -> client.require(8, 0));
+        machines.ask(HostClient::pauseMoves);
+        return hosts;
+    }
+
+    private void payAt(int leader) {
+        machines.ask(client -> client.transferLeadership("buyer", leader + 1)
+                .thenCompose(done ->
+                        client.client("buyer", type(PREVIOUS, World.real())).propose(5L)));
+    }
+
+    private void pay(String group) {
+        machines.ask(
+                client -> client.client(group, type(PREVIOUS, World.real())).propose(5L));
+    }
+
+    private InputStream backup() {
+        return new ByteArrayInputStream(backup.toByteArray());
+    }
+
+    private void backUpHosts(int count) {
+        List<StoppedHost> hosts = new ArrayList<>();
+        IntStream.range(0, count).forEach(machines::kill);
+        IntStream.range(0, count)
+                .forEach(machine -> hosts.add(machines.boot(machine, world -> StoppedHost.open(DATA, world))));
+        machines.run(0, world -> StoppedHost.backup(hosts, group -> true, backup));
+    }
+
+    private void restoreHost() {
+        machines.wipe(0);
+        machines.run(0, world -> StoppedHost.restore(DATA, world, StoppedHost.Source.host(backup())));
+        machines.crash(0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false"})
+    void aChangedMemberStops(boolean restores, boolean isOnDisk) {
+        onDisk = isOnDisk;
+        machines.await(member(PREVIOUS).propose(5L));
+        StoppedMember stopped = machines.boot(0, world -> StoppedMember.open(DATA, null, world));
+        if (restores) {
+            machines.run(0, world -> stopped.backup(backup));
+            machines.wipe(0);
+            machines.run(0, world -> StoppedMember.restore(backup(), DATA, null, world));
+            machines.crash(0);
+        } else {
+            machines.run(0, world -> stopped.beginNewCluster());
+        }
+
+        assertThatThrownBy(() -> machines.await(member(CHANGED).propose(5L))).hasMessageContaining(ADVICE);
+        assertThat(machines.await(member(PREVIOUS).propose(5L))).isEqualTo(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"restore, buyer, false", "restore, buyer, true", "live, buyer, false", "live, copy, true"})
+    void aChangedReplicaStops(String way, String group, boolean isOnDisk) {
+        onDisk = isOnDisk;
+        host(0, PREVIOUS);
+        pay("buyer");
+        backUpHosts(1);
+        if (way.equals("restore")) {
+            restoreHost();
+        } else {
+            machines.wipe(0);
+        }
+        RaftHost changed = host(0, CHANGED);
+        if (way.equals("live")) {
+            assertThatThrownBy(() -> machines.withClient(client -> client.restore(GroupRestore.ofHosts(backup())
+                            .only("buyer")
+                            .as(group)
+                            .replacing())))
+                    .hasMessageContaining(ADVICE);
+        }
+        assertThat(changed.status(group).orElseThrow().problem().orElse("")).contains(ADVICE);
+
+        RaftHost previous = host(0, PREVIOUS);
+        pay(group);
+        assertThat(previous.status(group).orElseThrow().warnings().toString()).doesNotContain("other effects");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void theEntriesOfAChangedLeaderDoNotStopThePreviousApplication(int changed) {
+        found();
+        founder(changed, CHANGED);
+        payAt(changed);
+        backUpHosts(3);
+        restoreHost();
+
+        assertOnlyWarns(host(0, PREVIOUS));
+    }
+
+    @Test
+    void theAdviceLetsAnyApplicationOpenABackup() {
+        host(0, CHANGED);
+        pay("buyer");
+        backUpHosts(1);
+        restoreHost();
+        String problem =
+                host(0, PREVIOUS).status("buyer").flatMap(GroupStatus::problem).orElseThrow();
+        machines.run(0, world -> world.disk().delete(Path.of(problem.replaceAll(".* delete (\\S+).*", "$1"))));
+
+        assertOnlyWarns(host(0, PREVIOUS));
+    }
+
+    /** The file was written when backups began to flag the agreed digests. It has one payment. Never write it again. */
+    @Test
+    void anEarlierBackupStillTellsWhatWasAgreed() throws IOException {
+        try (InputStream fixture = getClass().getResourceAsStream("/agreed-1/backup")) {
+            fixture.transferTo(backup);
+        }
+        restoreHost();
+
+        assertStops(host(0, CHANGED));
+        assertAgrees(host(0, PREVIOUS));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"behind, false", "behind, true", "volume, false", "repair, true", "move, false"})
+    void aChangedReplicaStopsAtEntriesThatAreNewToIt(String way, boolean isOnDisk) {
+        onDisk = isOnDisk;
+        found();
+        if (way.equals("behind")) {
+            machines.kill(2);
+        }
+        payAt(0);
+        IntFunction<RaftHost> start = switch (way) {
+            case "volume" -> {
+                machines.wipe(2);
+                yield events -> host(
+                        2, events, builder -> builder.join(machines.address(0)).replaces(3));
+            }
+            case "move" -> events -> host(3, events, builder -> builder.join(machines.address(0)));
+            default -> events -> founder(2, events);
+        };
+
+        RaftHost changed = start.apply(CHANGED);
+        if (way.equals("repair")) {
+            machines.ask(client -> client.repair("buyer", 3).exceptionally(stopped -> null));
+        } else if (way.equals("move")) {
+            machines.ask(client -> client.move("buyer", 3, changed.id()));
+        }
+        pay("buyer");
+
+        assertStops(changed);
+        assertAgrees(start.apply(PREVIOUS));
+        assertThat(published).hasSize(3);
+    }
+
+    @Test
+    void aChangedHostStaysUnreadyWhenItsMoveIsUndone() {
+        found();
+        payAt(0);
+        RaftHost changed = host(3, CHANGED, builder -> builder.join(machines.address(0)));
+        machines.ask(client -> client.move("buyer", 3, changed.id()));
+        pay("buyer");
+
+        machines.ask(client -> client.cancelMove("buyer"));
+
+        assertThat(changed.status("buyer")).isEmpty();
+        assertThat(machines.await(changed.memberStatus()).activity().unreadyReason())
+                .contains("contradicts the log");
+    }
+
+    @Test
+    void aChangedJoinerOfASingleMemberGetsNoVote() {
+        var first = member(PREVIOUS);
+        machines.await(first.propose(5L));
+
+        assertThatThrownBy(() -> member(1, CHANGED)).hasMessageContaining(ADVICE);
+
+        assertThat(machines.await(first.propose(5L))).isEqualTo(5);
+        assertThat(machines.await(member(1, PREVIOUS).propose(5L))).isEqualTo(5);
+    }
+
+    @Test
+    void anOnlyVoterStopsAtADigestThatItsFileHasLost() {
+        var first = member(PREVIOUS);
+        machines.await(first.propose(0L));
+        ByteBuffer synced = ByteBuffer.allocate(64);
+        useAgreementFile(file -> file.read(synced, 0));
+        machines.await(first.propose(5L));
+        machines.kill(0);
+        useAgreementFile(file -> file.write(synced.flip(), 0));
+
+        assertThatThrownBy(() -> machines.await(member(CHANGED).propose(5L))).hasMessageContaining(ADVICE);
+        assertThat(machines.await(member(PREVIOUS).propose(5L))).isEqualTo(5);
+    }
+
+    private void useAgreementFile(ThrowingConsumer<DiskFile> step) {
+        machines.run(0, world -> {
+            try (DiskFile file = world.disk().open(DATA.resolve("effects-agreed"), Disk.Mode.WRITE)) {
+                step.accept(file);
+            }
+        });
+    }
+
+    @Test
+    void whileAVoterIsDownAChangedOneCarriesNothingOutAndKeepsTheMajority() {
+        found();
+        machines.kill(2);
+        payAt(0);
+        machines.kill(1);
+
+        RaftHost changed = founder(2, CHANGED);
+        payAt(2);
+        pay("buyer");
+
+        assertThat(changed.status("buyer").orElseThrow().unreadyReason()).contains("its effects differ");
+        assertThat(machines.await(changed.memberStatus()).isReady()).isFalse();
+        assertThat(published).hasSize(3);
+        founder(1, PREVIOUS);
+        assertStops(changed);
+        assertAgrees(founder(2, PREVIOUS));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void changedVotersStopNoMemberThatRanBeforeThem(int count) {
+        RaftHost unchanged = found().get(2);
+        IntStream.range(0, count).forEach(machine -> founder(machine, CHANGED));
+
+        payAt(0);
+
+        assertOnlyWarns(unchanged);
+    }
+
+    @Test
+    void aChangedLeaderDoesNotStopAnUnchangedReplicaThatWasBehind() {
+        found();
+        founder(0, CHANGED);
+        machines.kill(2);
+        payAt(0);
+
+        assertOnlyWarns(founder(2, PREVIOUS));
+    }
+
+    @Test
+    void aChangedSurvivorOfARecoveryStops() {
+        onDisk = true;
+        found();
+        payAt(0);
+        RaftHost changed = founder(0, CHANGED);
+        List.of(1, 2).forEach(machine -> founder(machine, DAMAGED));
+
+        machines.ask(client -> client.recover("buyer"));
+
+        assertStops(changed);
+        List.of(1, 2).forEach(machine -> founder(machine, PREVIOUS));
+        assertAgrees(founder(0, PREVIOUS));
+        machines.ask(client -> client.effects("buyer").releasePublishers());
+        assertThat(published).hasSize(2);
+    }
+
+    private void assertStops(RaftHost host) {
+        GroupStatus status = host.status("buyer").orElseThrow();
+        assertThat(status.problem().orElse("")).as("%s", status).contains(ADVICE);
+        assertThat(machines.await(host.memberStatus()).activity().unreadyReason())
+                .contains("contradicts the log");
+    }
+
+    private void assertAgrees(RaftHost host) {
+        assertThat(payAndGetWarnings(host)).doesNotContain("other effects");
+    }
+
+    private String payAndGetWarnings(RaftHost host) {
+        pay("buyer");
+        GroupStatus status = host.status("buyer").orElseThrow();
+        assertThat(status.state()).as("%s", status).isEqualTo(GroupStatus.State.RUNNING);
+        assertThat(status.unreadyReason()).isEmpty();
+        return status.warnings().toString();
+    }
+
+    private void assertOnlyWarns(RaftHost host) {
+        assertThat(payAndGetWarnings(host)).contains("other effects");
+    }
+}
