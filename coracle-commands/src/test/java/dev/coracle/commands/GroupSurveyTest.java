@@ -59,4 +59,27 @@ class GroupSurveyTest {
 
         assertThat(survey.problems()).containsExactly("groups in which a voting host does not vote yet: 1");
     }
+
+    @Test
+    void aFollowerWhoseMachineHangsIsNoSpare() {
+        for (Member host : HOSTS) {
+            List<String> warnings = host.id() == 3 ? List.of("its state machine hangs: entry 5") : List.of();
+            GroupStatus group = new GroupStatus(
+                    "carts",
+                    "sum",
+                    77,
+                    GroupStatus.State.RUNNING,
+                    1,
+                    5,
+                    9,
+                    9,
+                    List.of(1L, 2L, 3L),
+                    host.id() == 1 ? 1 : -1,
+                    Optional.empty(),
+                    warnings,
+                    "");
+            survey.add(host, new HostStatus(host.id(), HOSTS, List.of(group)));
+        }
+        assertThat(survey.problems()).contains("groups that one more failure would stop: 1");
+    }
 }
