@@ -7,7 +7,6 @@ import dev.coracle.entities.internal.client.Router;
 import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.entities.internal.shard.ShardTypes;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -45,9 +44,7 @@ public interface Entities<S> {
     /** The entities in a copy of one shard, which was restored under another name. */
     static <S> Entities<S> ofCopy(HostClient client, EntityType<S> type, String group) {
         return new EntityClient<>(
-                Schema.of(type),
-                Router.to(List.of(client.client(group, ShardTypes.ofClient(type.name()))), key -> 0),
-                null);
+                Schema.of(type), Router.toOne(client.client(group, ShardTypes.ofClient(type.name()))::call), null);
     }
 
     /**

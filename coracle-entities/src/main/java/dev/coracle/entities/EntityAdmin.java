@@ -5,7 +5,6 @@ import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.AdminClient;
 import dev.coracle.entities.internal.client.Router;
 import dev.coracle.entities.internal.shard.ShardTypes;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,7 +24,7 @@ public interface EntityAdmin {
 
     /** For a copy of one shard, which was restored under another name. */
     static EntityAdmin ofCopy(HostClient client, String type, String group) {
-        return new AdminClient(Router.to(List.of(client.client(group, ShardTypes.ofClient(type))), key -> 0));
+        return new AdminClient(Router.toOne(client.client(group, ShardTypes.ofClient(type))::call));
     }
 
     /** Describes an entity, which need not exist. */

@@ -98,24 +98,33 @@ public final class EntitiesCommand {
         }
     }
 
+    abstract static class Report extends Operation {
+        @Option(names = "--json", description = "Prints a JSON object.")
+        private boolean json;
+
+        abstract void print(EntityAdmin admin, EntityPrinter printer) throws IOException;
+
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) throws IOException {
+            print(admin, new EntityPrinter(out, json));
+            return ExitCode.OK;
+        }
+    }
+
     @Command(
             name = "show",
             description = "Prints an entity's shard, state, timers and parked work.",
             preprocessor = OptionsFromEnvironment.class)
-    static final class Show extends Operation {
+    static final class Show extends Report {
         @Parameters(
                 index = "1",
                 paramLabel = "KEY",
                 description = "The entity's key. Put -- before one that begins with a hyphen.")
         private String key = "";
 
-        @Option(names = "--json", description = "Prints a JSON object.")
-        private boolean json;
-
         @Override
-        int run(EntityAdmin admin, PrintWriter out) throws IOException {
-            new EntityPrinter(out, json).print(admin.inspect(key).join());
-            return ExitCode.OK;
+        void print(EntityAdmin admin, EntityPrinter printer) throws IOException {
+            printer.print(admin.inspect(key).join());
         }
     }
 
@@ -123,20 +132,16 @@ public final class EntitiesCommand {
             name = "parked",
             description = "Lists the timers and messages that have failed, with their ids and reasons.",
             preprocessor = OptionsFromEnvironment.class)
-    static final class Parked extends Operation {
+    static final class Parked extends Report {
         @Option(names = "--after", paramLabel = "ID", description = "Continues a list after this id.")
         private String after = "";
 
         @Option(names = "--limit", paramLabel = "N", description = "Lists so many at most (default: 100).")
         private int limit = 100;
 
-        @Option(names = "--json", description = "Prints a JSON object.")
-        private boolean json;
-
         @Override
-        int run(EntityAdmin admin, PrintWriter out) throws IOException {
-            new EntityPrinter(out, json).print(admin.parked(after, limit).join());
-            return ExitCode.OK;
+        void print(EntityAdmin admin, EntityPrinter printer) throws IOException {
+            printer.print(admin.parked(after, limit).join());
         }
     }
 

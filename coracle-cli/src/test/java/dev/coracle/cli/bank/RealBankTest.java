@@ -36,12 +36,12 @@ class RealBankTest {
         run((site, random) -> new Bank(site, RocksDbAccount::new, random), Set.of(), Long.getLong("coracle.seed", 2));
     }
 
-    /** Entities have no tenants, and whether there is a copy to delete depends on the order. */
+    /** Entities have no tenants. */
     @Test
     void withEntities() {
         run(
                 (site, random) -> new EntityBank(site, ShardAccess::onDisk, random, new HashSet<>()),
-                Set.of(Operation.CREATE, Operation.DELETE),
+                Set.of(Operation.CREATE),
                 Long.getLong("coracle.seed", 3));
     }
 

@@ -3,12 +3,7 @@ package dev.coracle.internal.command;
 import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.Shape;
-import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
@@ -21,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param receiver null in a client, and if the machine takes no calls
  */
 public record CallTask<R extends @Nullable Object>(
-        byte[] request, Mode mode, Codec<R> results, CallTask.@Nullable Receiver<R> receiver) implements LeaderTask<R> {
+        byte[] request, Mode mode, Codec<R> results, CallTask.@Nullable Receiver<R> receiver)
+        implements MachineTask<R> {
     /** Takes calls on the leader. */
     public interface Receiver<R extends @Nullable Object> {
         void submit(CallTask<R> call, long deadlineNanos, Reply<R> reply);
@@ -71,20 +67,5 @@ public record CallTask<R extends @Nullable Object>(
         } else {
             receiver.submit(this, deadlineNanos, reply);
         }
-    }
-
-    @Override
-    public void writeResult(R result, ByteWriter out) {
-        TaskCodec.writeResult(result, results, out);
-    }
-
-    @Override
-    public R readResult(ByteReader in) throws MalformedException {
-        return readResult(in, null);
-    }
-
-    @Override
-    public R readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
-        return TaskCodec.readResult(in, results, written);
     }
 }

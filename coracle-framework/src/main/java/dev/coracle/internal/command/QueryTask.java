@@ -3,12 +3,8 @@ package dev.coracle.internal.command;
 import dev.coracle.Codec;
 import dev.coracle.internal.base.Refusal;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.Shape;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
@@ -25,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param mayWait see {@link LeaderTask#mayWait}
  */
 public record QueryTask<R extends @Nullable Object>(
-        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) implements LeaderTask<R> {
+        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) implements MachineTask<R> {
     /** The final refusal of a query that has harmed a member, and would harm the next one too. */
     public static Failure notRepeated(String harm) {
         return Replies.failure(
@@ -81,20 +77,5 @@ public record QueryTask<R extends @Nullable Object>(
         long term = local.node().view().term();
         local.node()
                 .read(deadlineNanos, Replies.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
-    }
-
-    @Override
-    public void writeResult(R result, ByteWriter out) {
-        TaskCodec.writeResult(result, results, out);
-    }
-
-    @Override
-    public R readResult(ByteReader in) throws MalformedException {
-        return readResult(in, null);
-    }
-
-    @Override
-    public R readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
-        return TaskCodec.readResult(in, results, written);
     }
 }

@@ -3,6 +3,9 @@ package dev.coracle.internal.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -68,5 +71,24 @@ class ShapeUnionTest {
     void otherChangesStayAllowed() {
         assertThat(changes(First.class, Second.class, Third.class)).isEmpty();
         assertThat(changes(Both.class, One.class, Further.class)).isEmpty();
+    }
+
+    /** The fixture has a removed component, a removed case and a removed codec. */
+    @Test
+    void removedPartsKeepTheirBytes() throws IOException {
+        Shape union = ShapeUnion.of(
+                new ShapeBuilder()
+                        .add("rows", Codec.ofType(Second.class))
+                        .add("requests", Codec.ofType(Both.class))
+                        .add("table", Codec.ofType(Long.class))
+                        .build(),
+                new ShapeBuilder()
+                        .add("rows", Codec.ofType(First.class))
+                        .add("requests", Codec.ofType(One.class))
+                        .build());
+        byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/shape-removed-1"));
+
+        assertThat(union.encode()).isEqualTo(fixture);
+        assertThat(Shape.decode(fixture)).isEqualTo(union);
     }
 }

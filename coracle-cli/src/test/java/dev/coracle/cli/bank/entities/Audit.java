@@ -41,6 +41,9 @@ final class Audit {
 
     private final Map<Step, List<Run>> appliedCalls = new HashMap<>();
 
+    /** All runs of calls, by their entity and request key. */
+    private final Map<List<String>, List<Run>> byRequestKey = new HashMap<>();
+
     /** The pasts that each shard has had, in the order of time. */
     private final Map<String, List<Past>> timelines = new HashMap<>();
 
@@ -84,12 +87,25 @@ final class Audit {
         Run run = new Run(nextId(), step, key, now, life);
         runs.put(run.id, run);
         jobs.put(step.toString(), step);
+        if (step.kind() == Step.Kind.CALL) {
+            withKeyOf(key, step).add(run);
+        }
         require(
                 life == null || !life.isHeldCopy || step.kind() == Step.Kind.CALL,
                 Promise.RESTORES,
                 "%s does not wait for the release",
                 run);
         return run;
+    }
+
+    private List<Run> withKeyOf(String key, Step call) {
+        return byRequestKey.computeIfAbsent(List.of(key, call.requestKey()), absent -> new ArrayList<>());
+    }
+
+    /** Whether the entity has applied or refused another command with the request key of a call. */
+    synchronized boolean isKeyTaken(String key, Step call) {
+        return withKeyOf(key, call).stream()
+                .anyMatch(run -> !run.step.equals(call) && (run.index > 0 || mayBeGone(run.step)));
     }
 
     /** The step that an operator sees as a text, if it has ever run. */
@@ -113,8 +129,21 @@ final class Audit {
     synchronized Past onApplied(Life life, Past before, Input input, long index) {
         Past after;
         if (input instanceof Letter letter) {
-            Mail mail = Mail.of(letter);
-            after = before.then(new Past.Received(mail), mail.to(), model -> model.inbox.add(mail));
+            Past.Received received = Past.Received.of(letter);
+            Mail mail = received.mail();
+            require(
+                    life.isCopy() ? !Account.isCard(mail.to()) : life.name.equals(Account.shardOf(mail.to())),
+                    Promise.MESSAGES,
+                    "%s has got %s",
+                    life,
+                    mail);
+            if (received.isReturnOfCards()) {
+                require(lives.hasDeletedCards, Promise.MESSAGES, "%s has got %s without a deletion", life, received);
+                seen.add(received.code());
+            } else if (mail.isBetweenTypes() && !mail.mayBounce()) {
+                seen.add(mail.step().kind() + " between types");
+            }
+            after = before.then(received, mail.to(), model -> model.inbox.add(mail));
         } else {
             after = onBatch(life, before, (Batch) input, index);
         }
@@ -196,7 +225,9 @@ final class Audit {
         require(run.hasSucceeded, Promise.ATOMIC, "%s has failed, and counts", run);
         switch (run.step.kind()) {
             case CALL -> {
-                List<Run> earlier = appliedCalls.computeIfAbsent(run.step, absent -> new ArrayList<>());
+                List<Run> earlier = withKeyOf(run.key, run.step).stream()
+                        .filter(other -> !other.equals(run))
+                        .toList();
                 require(
                         earlier.stream()
                                 .noneMatch(other -> other.now.plus(keyTime).isAfter(run.now)
@@ -205,7 +236,9 @@ final class Audit {
                         "%s repeats %s",
                         run,
                         earlier);
-                earlier.add(run);
+                appliedCalls
+                        .computeIfAbsent(run.step, absent -> new ArrayList<>())
+                        .add(run);
                 countTries(run.step, 0);
             }
             case TIMER ->

@@ -5,6 +5,7 @@ import dev.coracle.effects.Once;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import java.time.Duration;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
@@ -24,7 +26,7 @@ import java.util.stream.IntStream;
 
 /** Makes requests, and compares each answer with the pasts that its shard has had meanwhile. Thread-safe. */
 final class Customers {
-    /** A command with all its repetitions. */
+    /** A command with all its repetitions. Commands with one request key share the last three components. */
     private record Order(
             String key,
             Step step,
@@ -39,6 +41,9 @@ final class Customers {
     private final Duration keyTime;
     private final List<Order> keyed = new CopyOnWriteArrayList<>();
 
+    /** Each entity counts its request keys, so all entities use the same ones. */
+    private final Map<String, Integer> requestKeys = new ConcurrentHashMap<>();
+
     Customers(Audit audit, LongSupplier nanos, Duration keyTime) {
         this.audit = audit;
         this.nanos = nanos;
@@ -46,17 +51,29 @@ final class Customers {
     }
 
     /** Several requests to one entity often share a batch. Long runs go on with single ones, to stay cheap. */
-    CompletableFuture<?> request(Entities<Account> accounts, EntityAdmin admin, int version, SplittableRandom random) {
-        EntityRef<Account> account = accounts.of(Account.KEYS.get(random.nextInt(Account.KEYS.size())));
+    CompletableFuture<?> request(
+            EntityType<Account> type,
+            Entities<Account> accounts,
+            EntityAdmin admin,
+            int version,
+            SplittableRandom random) {
+        List<String> keys = Account.keysOf(type);
+        EntityRef<Account> account = accounts.of(keys.get(random.nextInt(keys.size())));
+        List<Order> earlier =
+                keyed.stream().filter(order -> keys.contains(order.key)).toList();
         return CompletableFuture.allOf(IntStream.range(0, random.nextInt(3) == 0 && keyed.size() < 80 ? 4 : 1)
                 .mapToObj(unused -> switch (random.nextInt(16)) {
                     case 0, 1 -> query(account, new Look(random.nextLong()));
                     case 2 -> find(account);
                     case 3 ->
-                        list(accounts, Account.SHARDS, random.nextBoolean() ? "" : account.key(), random.nextInt(1, 7));
+                        list(
+                                accounts,
+                                Account.shardsOf(type),
+                                random.nextBoolean() ? "" : account.key(),
+                                random.nextInt(1, 7));
                     case 4 -> inspect(admin, account.key());
                     case 5 -> tend(admin, random.nextInt(1, 4), random.nextInt(4) == 0);
-                    case 6, 7 -> keyed.isEmpty() ? find(account) : repeat(accounts, random);
+                    case 6, 7 -> earlier.isEmpty() ? find(account) : repeat(accounts, earlier, random);
                     default ->
                         call(
                                 account,
@@ -66,13 +83,15 @@ final class Customers {
                                         random.nextInt(3),
                                         random.nextInt(4) == 0 ? version : 0,
                                         0,
-                                        ""),
-                                random.nextBoolean());
+                                        random.nextBoolean()
+                                                ? ""
+                                                : "r" + requestKeys.merge(account.key(), 1, Integer::sum)));
                 })
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    CompletableFuture<?> call(EntityRef<Account> account, Step step, boolean hasKey) {
+    CompletableFuture<?> call(EntityRef<Account> account, Step step) {
+        boolean hasKey = !step.text().isEmpty();
         String shard = Account.shardOf(account.key());
         Order order = new Order(
                 account.key(),
@@ -88,18 +107,31 @@ final class Customers {
         return send(account, order);
     }
 
-    private CompletableFuture<?> repeat(Entities<Account> accounts, SplittableRandom random) {
-        int count = keyed.size();
-        Order order = keyed.get(count - 1 - random.nextInt(random.nextInt(4) == 0 ? count : Math.min(3, count)));
+    private CompletableFuture<?> repeat(Entities<Account> accounts, List<Order> earlier, SplittableRandom random) {
+        int count = earlier.size();
+        Order order = earlier.get(count - 1 - random.nextInt(random.nextInt(4) == 0 ? count : Math.min(3, count)));
+        if (random.nextInt(4) == 0) {
+            Step other = new Step(audit.nextId(), Step.Kind.CALL, order.step.depth(), 0, 0, order.step.requestKey());
+            order = new Order(
+                    order.key,
+                    other,
+                    true,
+                    audit.open(Account.shardOf(order.key)),
+                    order.lives,
+                    order.beginNanos,
+                    order.answer);
+            keyed.add(order);
+        }
         return send(accounts.of(order.key), order);
     }
 
     private CompletableFuture<?> send(EntityRef<Account> account, Order order) {
         Audit.Window window = audit.open(Account.shardOf(order.key));
         audit.countTries(order.step, 1);
-        return (order.hasKey ? account.call(order.step, Once.key(order.step.toString())) : account.call(order.step))
+        return (order.hasKey ? account.call(order.step, Once.key(order.step.requestKey())) : account.call(order.step))
                 .whenComplete((result, thrown) -> {
                     if (thrown == null) {
+                        onAnswer(order, result.toString());
                         audit.require(
                                 window.has(past -> past.facts(Run.class)
                                         .anyMatch(run -> run.id == result && run.step.equals(order.step))),
@@ -107,7 +139,7 @@ final class Customers {
                                 "%s has the result %d, which does not count",
                                 order.step,
                                 result);
-                        onAnswer(order, result.toString());
+
                     } else {
                         onFailure(order, RaftException.of(thrown));
                     }
@@ -125,6 +157,10 @@ final class Customers {
                 order.step,
                 failure);
         Refusal.in(failure).ifPresent(refusal -> {
+            if (refusal.code().equals(Refusal.KEY_REUSED)) {
+                onReusedKey(order);
+                return;
+            }
             audit.require(
                     order.window.has(past -> switch (refusal.code()) {
                         case Refusal.EXISTS -> past.of(order.key).state != null;
@@ -142,15 +178,29 @@ final class Customers {
         });
     }
 
-    private void onAnswer(Order order, String answer) {
-        String before = order.answer.getAndSet(answer);
-        boolean isKept = nanos.getAsLong() - order.beginNanos < keyTime.toNanos()
+    private boolean isKept(Order order) {
+        return nanos.getAsLong() - order.beginNanos < keyTime.toNanos()
                 && order.lives.size() == 1
                 && order.lives.equals(audit.serving(Account.shardOf(order.key)));
+    }
+
+    private void onReusedKey(Order order) {
+        audit.saw(Refusal.KEY_REUSED);
+        boolean ownsKey = isKept(order) && String.valueOf(order.answer.get()).startsWith(order.step + ": ");
         audit.require(
-                before == null || !isKept || before.equals(answer),
+                !ownsKey && audit.isKeyTaken(order.key, order.step),
                 Promise.ONCE,
-                "%s has got %s, and then %s",
+                "no other command has the key of %s",
+                order.step);
+    }
+
+    private void onAnswer(Order order, String text) {
+        String answer = order.step + ": " + text;
+        String before = order.answer.getAndSet(answer);
+        audit.require(
+                before == null || !isKept(order) || before.equals(answer),
+                Promise.ONCE,
+                "the key of %s has got %s, and then %s",
                 order.step,
                 before,
                 answer);
@@ -197,7 +247,7 @@ final class Customers {
     CompletableFuture<?> list(Entities<Account> accounts, List<String> shards, String after, int limit) {
         Map<String, Audit.Window> windows = shards.stream().collect(Collectors.toMap(shard -> shard, audit::open));
         return accounts.list(after, limit).thenAccept(page -> {
-            List<String> covered = Account.KEYS.stream()
+            List<String> covered = Account.keysOf(Account.typeOf(shards.get(0))).stream()
                     .filter(key -> key.compareTo(after) > 0
                             && key.compareTo(page.next().orElse(key)) <= 0)
                     .sorted()

@@ -3,6 +3,7 @@ package dev.coracle.cli.bank.entities;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
 import dev.coracle.HostClient;
+import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
@@ -12,6 +13,7 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.shard.ShardMachine;
 import dev.coracle.entities.internal.shard.ShardTypes;
 import dev.coracle.testkit.internal.operations.Business;
@@ -30,42 +32,43 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/** Three shards of entities as the application of the operators. In a third of the runs they have room for only a few messages. */
+/** Two types of entities, with two shards each, as the application of the operators. In a third of the runs they have room for only a few messages. */
 public final class EntityBank implements Business {
+    /** Creates replicas, on the heap or on disk. */
+    public interface Machines {
+        ShardMachine create(EntityType<?> type, String group, Neighbours neighbours);
+    }
+
     private record Handles(Entities<Account> accounts, EntityAdmin admin) {}
 
     private final Site site;
-    private final BiFunction<EntityType<?>, String, ShardMachine> shards;
+    private final Machines shards;
     private final Random chance;
     private final boolean isTight;
     private final int snapshotEntries;
-    private final EntityType<Account> type;
+    private final Duration keyTime;
     private final Audit audit;
     private final Customers customers;
     private final Set<String> outages = ConcurrentHashMap.newKeySet();
 
-    /** Kept for as long as their client, as an application would. */
-    private final Map<HostClient, CompletableFuture<Handles>> handles = new HashMap<>();
+    /** Kept for as long as their client, as an application would, or until their shards are created again. */
+    private final Map<List<?>, CompletableFuture<Handles>> handles = new HashMap<>();
 
     private volatile int newestVersion;
+    private volatile boolean declaresCards = true;
 
     /** @param seen gets the names of the cases that have occurred */
-    public EntityBank(
-            Site site,
-            BiFunction<EntityType<?>, String, ShardMachine> shards,
-            SplittableRandom random,
-            Set<String> seen) {
+    public EntityBank(Site site, Machines shards, SplittableRandom random, Set<String> seen) {
         this.site = site;
         this.shards = shards;
         chance = new Random(random.nextLong());
         isTight = random.nextInt(3) == 0;
         snapshotEntries = random.nextBoolean() ? 10_000 : 60 + random.nextInt(200);
-        Duration keyTime =
-                random.nextBoolean() ? Duration.ofDays(1) : site.tick().multipliedBy(300);
-        type = Account.TYPE.keepKeys(keyTime);
+        keyTime = random.nextBoolean() ? Duration.ofDays(1) : site.tick().multipliedBy(300);
+
         audit = new Audit(site::note, keyTime, seen);
         customers = new Customers(audit, site.world().clock()::nanoTime, keyTime);
     }
@@ -82,20 +85,39 @@ public final class EntityBank implements Business {
 
     @Override
     public String type() {
-        return type.name();
+        return Account.TYPE.name();
+    }
+
+    @Override
+    public List<String> deletableShards() {
+        return Account.shardsOf(Account.CARDS);
+    }
+
+    @Override
+    public void setDeclared(boolean isDeclared) {
+        declaresCards = isDeclared;
     }
 
     @Override
     public void configure(RaftHostBuilder host, Release release) {
         newestVersion = release.version();
         int fee = chance.nextInt(100);
-        Function<Life, Rules> rules = life ->
-                new Rules(release, fee, isTight ? 5 : 2, (int) site.tick().toMillis(), chance, audit, life);
-        var groups = ShardTypes.of(type, group -> new Witness(shards.apply(type, group), audit, rules).machine())
-                .snapshotEntries(snapshotEntries)
-                .catchUpEntries(10);
-        host.shards(type(), isTight ? groups.maxEffectBytes(1000) : groups, Account.SHARDS.size())
-                .type(ShardTypes.of(Account.NOWHERE, group -> shards.apply(Account.NOWHERE, group)))
+        Function<Life, Rules> rules = life -> new Rules(
+                release, fee, isTight ? 5 : 2, (int) site.tick().toMillis(), chance, audit, life, new AtomicLong());
+        for (EntityType<Account> type : List.of(Account.TYPE.keepKeys(keyTime), Account.CARDS.keepKeys(keyTime))) {
+            Neighbours neighbours = new Neighbours();
+            var groups = ShardTypes.of(
+                            type, group -> new Witness(shards.create(type, group, neighbours), audit, rules).machine())
+                    .snapshotEntries(snapshotEntries)
+                    .catchUpEntries(10);
+            groups = isTight ? groups.maxEffectBytes(1000) : groups;
+            if (declaresCards || !Account.isCard(type.name())) {
+                host.shards(type.name(), groups, Account.SHARDS_PER_TYPE);
+            } else {
+                host.type(groups);
+            }
+        }
+        host.type(ShardTypes.of(Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new Neighbours())))
                 .publisher(Account.BOOKED, Publisher.blocking(this::publish));
     }
 
@@ -114,46 +136,54 @@ public final class EntityBank implements Business {
         ((Witness) Proxy.getInvocationHandler(machine)).onStart(replica, isDamaged);
     }
 
-    private synchronized CompletableFuture<Handles> handlesOf(HostClient hosts) {
+    private synchronized CompletableFuture<Handles> handlesOf(HostClient hosts, EntityType<Account> type) {
         return handles.compute(
-                hosts,
-                (client, known) -> known != null && !known.isCompletedExceptionally()
+                List.of(hosts, type.name(), Account.isCard(type.name()) ? audit.lives.creations.get() : 0),
+                (key, known) -> known != null && !known.isCompletedExceptionally()
                         ? known
                         : CompletableFuture.supplyAsync(
-                                () -> new Handles(Entities.of(client, type), EntityAdmin.of(client, type())),
+                                () -> new Handles(Entities.of(hosts, type), EntityAdmin.of(hosts, type.name())),
                                 site::spawn));
     }
 
     @Override
     public CompletableFuture<?> request(HostClient hosts, List<String> groups, SplittableRandom random) {
         SplittableRandom draws = random.split();
+        EntityType<Account> type = draws.nextBoolean() ? Account.TYPE : Account.CARDS;
         // While no shard is known, a host may belong to the cluster that only tries a release.
         if (draws.nextInt(4) == 0 && !audit.serving(groups.get(0)).isEmpty()) {
             Duration timeout = site.tick().multipliedBy(draws.nextInt(1, 100));
-            return site.within(draws.nextInt(site.machines()), host -> {
-                CompletableFuture<?> done = customers.request(
-                        Entities.of(host, type).withTimeout(timeout),
-                        EntityAdmin.of(host, type()),
-                        newestVersion,
-                        draws);
-                try {
-                    site.world().threads().await(done);
-                } catch (InterruptedException e) {
-                    throw new CompletionException(e);
-                }
-                return done.thenApply(answers -> true).join();
-            });
+            return within(
+                    draws.nextInt(site.machines()),
+                    host -> customers.request(
+                            type,
+                            Entities.of(host, type).withTimeout(timeout),
+                            EntityAdmin.of(host, type.name()),
+                            newestVersion,
+                            draws));
         }
-        return handlesOf(hosts).thenCompose(open -> customers.request(open.accounts, open.admin, newestVersion, draws));
+        return handlesOf(hosts, type)
+                .thenCompose(open -> customers.request(type, open.accounts, open.admin, newestVersion, draws));
+    }
+
+    private CompletableFuture<?> within(int machine, Function<RaftHost, CompletableFuture<?>> request) {
+        return site.within(machine, host -> {
+            CompletableFuture<?> done = request.apply(host);
+            try {
+                site.world().threads().await(done);
+            } catch (InterruptedException e) {
+                throw new CompletionException(e);
+            }
+            return done.thenApply(answers -> true).join();
+        });
     }
 
     @Override
     public CompletableFuture<?> provoke(HostClient hosts, String sender, String recipient, int bug) {
-        return handlesOf(hosts)
+        return handlesOf(hosts, Account.typeOf(sender))
                 .thenCompose(open -> customers.call(
                         open.accounts.of(Account.keyIn(sender)),
-                        new Step(audit.nextId(), Step.Kind.CALL, 0, 0, bug, Account.keyIn(recipient)),
-                        true));
+                        new Step(audit.nextId(), Step.Kind.CALL, 0, 0, bug, Account.keyIn(recipient))));
     }
 
     @Override
@@ -172,17 +202,20 @@ public final class EntityBank implements Business {
         return status.parked() == 0
                 ? CompletableFuture.completedFuture(audit.pending(group))
                 : customers
-                        .tend(EntityAdmin.ofCopy(hosts, type(), group), 100, false)
+                        .tend(EntityAdmin.ofCopy(hosts, Account.typeOf(group).name(), group), 100, false)
                         .thenApply(done -> List.of(group + " has parked work"));
     }
 
     @Override
     public CompletableFuture<?> read(HostClient hosts, String group) {
+        EntityType<Account> type = Account.typeOf(group);
+        List<String> all = Account.shardsOf(type);
         Entities<Account> shard = Entities.ofCopy(hosts, type, group);
         return CompletableFuture.allOf(
                 shard.of(Witness.SEARCH).find(),
                 customers.list(shard, List.of(group), "", 100),
-                handlesOf(hosts).thenCompose(open -> customers.list(open.accounts, Account.SHARDS, "", 100)));
+                handlesOf(hosts, type).thenCompose(open -> customers.list(open.accounts, all, "", 100)),
+                within(all.indexOf(group) + 1, host -> customers.list(Entities.of(host, type), all, "", 100)));
     }
 
     @Override

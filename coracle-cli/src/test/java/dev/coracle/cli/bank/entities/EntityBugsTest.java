@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
 import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.testkit.internal.operations.Operation;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -82,7 +83,41 @@ class EntityBugsTest {
                     "work/Chores",
                     "rows.delete(item.row());",
                     ""),
+            bug(
+                    "another command gets the answer of a request key",
+                    Promise.ONCE,
+                    "leader/CallRunner",
+                    "kept.fingerprint() == fingerprint",
+                    "true"),
+            bug(
+                    "a refund goes to the type that has refused",
+                    Promise.MESSAGES,
+                    "rule/RuleRunner",
+                    "letter.fromShards().isEmpty() ? ownShards : letter.fromShards(), letter.fromType()",
+                    "ownShards, schema.name()"),
+            bug(
+                    "the messages in a ring of full shards wait for room in their inboxes",
+                    Promise.PROGRESS,
+                    "leader/Room",
+                    "isMessage ||",
+                    ""),
+            bug(
+                    "a deletion does not count the work that it drops",
+                    Promise.DELETIONS,
+                    "shard/ShardMachine",
+                    "state().head().storedWork()",
+                    "new DecidingStateMachine.StoredWork(0, Long.MAX_VALUE, 0, state().head().storedWork().parked(), 0)"),
+            bug(
+                    "a replica keeps its rows on the heap too",
+                    Promise.BOUNDED_HEAP,
+                    "shard/ShardState",
+                    "head = next;",
+                    "head = next; kept.addAll(writes); } private final List<Object> kept = new ArrayList<>(); {"),
             bug("a copy runs inherited work", Promise.RESTORES, "leader/Batcher", "!turn.isHeld()", "true"));
+
+    /** The promises that only seeds with a certain operation can break. */
+    private static final Map<Promise, Operation> NEEDED =
+            Map.of(Promise.RESTORES, Operation.RESTORE_COPY, Promise.DELETIONS, Operation.DELETE);
 
     private static Mutant bug(String name, Promise rule, String file, String oldText, String newText) {
         return new Mutant(name, rule.name(), "entities/internal/" + file + ".java", oldText, newText);
@@ -108,9 +143,11 @@ class EntityBugsTest {
     }
 
     private static void hunt(Mutant bug, KnownFinds known) throws Exception {
-        long first = known.placeOf(bug).map(Long::valueOf).orElse(1L);
+        Operation needed = NEEDED.get(Promise.valueOf(bug.rule()));
+        long seed = known.placeOf(bug).map(Long::valueOf).orElse(1L);
         try (ProjectCopy copy = copyWith(bug)) {
-            for (long seed = first; seed < first + MAX_SEEDS; seed++) {
+            for (int runs = 0; runs < MAX_SEEDS; runs++, seed++) {
+                seed = needed == null ? seed : EntitySeeds.seedWith(needed, seed);
                 System.out.println("EntityBugsTest: seed " + seed + " for: " + bug.name());
                 if (String.valueOf(copy.call("cli.bank.entities.EntitySeeds", "failureOf", seed))
                         .contains(bug.rule() + ": ")) {

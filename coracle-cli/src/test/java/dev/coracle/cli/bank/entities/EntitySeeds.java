@@ -6,13 +6,23 @@ import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.MutedLogs;
 import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.operations.Operation;
 import dev.coracle.testkit.internal.run.OperationsRun;
 import dev.coracle.testkit.internal.run.SeedRun;
 import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Runs seeds of the {@link EntityBank} in simulated time. */
 public final class EntitySeeds {
@@ -44,25 +54,44 @@ public final class EntitySeeds {
         }
     }
 
-    /** Takes the first seed and the number of seeds, and goes on after a failure. */
+    /** The first seed from a given one on that has an operation among its kinds for certain. */
+    static long seedWith(Operation operation, long from) {
+        return from + Math.floorMod(operation.ordinal() - from, Operation.values().length);
+    }
+
+    /** Takes the first seed, the number of seeds, and optionally an {@link Operation} that all must have. Uses all cores, and goes on after a failure. */
     public static void main(String[] arguments) {
-        long first = Long.parseLong(arguments[0]);
-        long count = Long.parseLong(arguments[1]);
-        int failed = 0;
-        for (long seed = first; seed < first + count; seed++) {
-            try {
-                SeedReport report = run(seed, new HashSet<>());
-                System.out.println("seed " + seed + " passes: " + report.operations() + " requests, " + report.events()
-                        + " events, trace " + Long.toHexString(report.trace()));
-            } catch (RuntimeException | AssertionError e) {
-                failed++;
-                System.out.println("seed " + seed + " FAILS: " + e);
-                if (count == 1) {
-                    throw e;
+        int count = Integer.parseInt(arguments[1]);
+        LongUnaryOperator next = from -> arguments.length > 2 ? seedWith(Operation.valueOf(arguments[2]), from) : from;
+        Queue<Long> seeds = LongStream.iterate(
+                        next.applyAsLong(Long.parseLong(arguments[0])), seed -> next.applyAsLong(seed + 1))
+                .limit(count)
+                .boxed()
+                .collect(Collectors.toCollection(ConcurrentLinkedQueue::new));
+        Set<Long> failed = new ConcurrentSkipListSet<>();
+        AtomicInteger done = new AtomicInteger();
+        Runnable work = () -> {
+            for (Long seed = seeds.poll(); seed != null; seed = seeds.poll()) {
+                String outcome;
+                try {
+                    SeedReport report = run(seed, new HashSet<>());
+                    outcome = "passes: " + report.operations() + " requests, " + report.events() + " events, trace "
+                            + Long.toHexString(report.trace());
+                } catch (RuntimeException | AssertionError e) {
+                    failed.add(seed);
+                    outcome = "FAILS: " + e;
+                    if (count == 1) {
+                        e.printStackTrace();
+                    }
                 }
+                System.out.println(done.incrementAndGet() + "/" + count + " seed " + seed + " " + outcome);
             }
-        }
-        System.out.println(failed + " of " + count + " seeds have failed");
-        System.exit(failed == 0 ? 0 : 1);
+        };
+        CompletableFuture.allOf(IntStream.range(0, Runtime.getRuntime().availableProcessors())
+                        .mapToObj(core -> CompletableFuture.runAsync(work, task -> new Thread(task).start()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+        System.out.println(failed.size() + " of " + count + " seeds have failed: " + failed);
+        System.exit(failed.isEmpty() ? 0 : 1);
     }
 }

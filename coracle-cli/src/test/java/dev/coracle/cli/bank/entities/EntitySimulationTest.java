@@ -8,6 +8,7 @@ import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityView;
+import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.internal.operations.Operation;
@@ -73,6 +74,9 @@ class EntitySimulationTest {
                 "MESSAGE",
                 "REFUND",
                 "a full shard",
+                "MESSAGE between types",
+                "REFUND between types",
+                Refusal.KEY_REUSED,
                 "repeat TIMER",
                 "repeat MESSAGE",
                 "repeat REFUND",
@@ -82,13 +86,18 @@ class EntitySimulationTest {
                 "APPLICATION NOT_DONE",
                 "TOO_LARGE NOT_DONE",
                 "OVERLOADED RETRY",
-                "DEPLOY",
-                "RECOVER",
-                "SKIP_ENTRY",
-                "RESTORE_GROUP",
-                "RESTORE_COPY");
+                "DEPLOY");
         Set<String> seen = new TreeSet<>();
-        for (long seed = Operation.RECOVER.ordinal(); seed <= MAX_SEEDS && !seen.containsAll(expected); seed++) {
+        runUntil(List.of(Refusal.SHARDS_DELETED), Operation.DELETE, seen);
+        Stream.of(Operation.SKIP_ENTRY, Operation.RECOVER, Operation.RESTORE_GROUP, Operation.RESTORE_COPY)
+                .forEach(operation -> runUntil(List.of(operation.name()), operation, seen));
+        runUntil(expected, Operation.DEPLOY, seen);
+    }
+
+    private static void runUntil(List<String> expected, Operation operation, Set<String> seen) {
+        long seed = 0;
+        for (int runs = 0; runs < MAX_SEEDS && !seen.containsAll(expected); runs++) {
+            seed = EntitySeeds.seedWith(operation, seed + 1);
             var unused = run(seed, seen);
         }
         assertThat(seen).containsAll(expected);

@@ -40,6 +40,10 @@ final class Life {
         pasts.put(0L, empty);
     }
 
+    boolean isCopy() {
+        return !Account.SHARDS.contains(name);
+    }
+
     Past applied() {
         return pasts.lastEntry().getValue();
     }

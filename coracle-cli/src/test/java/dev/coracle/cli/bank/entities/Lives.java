@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,6 +24,11 @@ final class Lives {
     private final Map<String, Change> changes = new HashMap<>();
     private final Map<Backup, Contents> backups = new HashMap<>();
     private int restores;
+
+    /** How many shards the operator has created. */
+    final AtomicInteger creations = new AtomicInteger();
+
+    boolean hasDeletedCards;
 
     Life of(World.Replica replica) {
         return byCluster.computeIfAbsent(replica.clusterId(), id -> begin(replica));
@@ -47,6 +53,8 @@ final class Lives {
             });
             life.isHeldCopy = !restore.publishes() && !restore.source().equals(life.name);
             life.moment = contents.agrees && restore.isOfAll() ? restores : life;
+        } else if (changes.containsKey(life.name)) {
+            life.moment = life;
         }
         current.put(life.name, life);
         return life;
@@ -62,13 +70,16 @@ final class Lives {
 
     void beforeChange(String name, Change change) {
         changes.put(name, change);
+        hasDeletedCards |= change instanceof Change.Deletion && Account.isCard(name);
         if (change instanceof Change.Restore restore && restore.isOfAll()) {
             restores++;
         }
     }
 
     void afterChange(String name) {
-        changes.remove(name);
+        if (changes.remove(name) instanceof Change.Creation) {
+            creations.incrementAndGet();
+        }
         named(name).forEach(life -> life.hasEnded = !isCurrent(life));
     }
 

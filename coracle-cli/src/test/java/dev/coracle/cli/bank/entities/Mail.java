@@ -27,6 +27,10 @@ record Mail(Step step, String from, String to, boolean hasRefund) {
         return step.bug() > 0 || to.equals(Account.NOBODY) || from.equals(Account.NOBODY);
     }
 
+    boolean isBetweenTypes() {
+        return Account.isCard(from) != Account.isCard(to);
+    }
+
     boolean goes(String sender, String recipient) {
         return Account.shardOf(from).equals(sender) && Account.shardOf(to).equals(recipient);
     }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Tells the audit what the operator does and hears, under the audit's lock. */
 record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
@@ -32,15 +33,36 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
         note(group + " is changed", lives -> lives.afterChange(group));
     }
 
-    /** Only the copy is ever deleted, and no other shard depends on it. */
     @Override
     public void onDeleted(String group, EffectsStatus dropped) {
-        onDeletedInDoubt(group);
+        List<EffectsStatus.Backlog> backlogs = dropped == null ? List.of() : dropped.backlogs();
+        List<String> pending = audit.pending(group);
+        audit.require(
+                pending.size()
+                        <= (dropped == null ? 0 : dropped.timers() + dropped.parked() + dropped.waitingMessages()),
+                Promise.DELETIONS,
+                "%s, but the deletion has said %s",
+                pending,
+                dropped);
+        backlogs.stream()
+                .filter(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS)
+                .forEach(events -> audit.onDropped(group, events.oldest(), events.newest()));
+        remove(group, recipient -> backlogs.stream().anyMatch(backlog -> recipient.startsWith(backlog.name())));
     }
 
     @Override
     public void onDeletedInDoubt(String group) {
-        note(group + " is deleted", lives -> lives.current.remove(group));
+        audit.onDropped(group, EffectId.NONE, new EffectId(Long.MAX_VALUE, Long.MAX_VALUE, 0));
+        remove(group, recipient -> true);
+    }
+
+    private void remove(String group, Predicate<String> hasDropped) {
+        note(group + " is deleted", lives -> {
+            Life life = lives.current.remove(group);
+            if (Account.isCard(group)) {
+                audit.deliveries.onDeleted(life, hasDropped);
+            }
+        });
     }
 
     @Override
@@ -77,6 +99,9 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
     @Override
     public void onGap(Gap gap) {
         note(gap.toString(), lives -> {
+            if (!Account.SHARDS.containsAll(List.of(gap.sender(), gap.recipient()))) {
+                return;
+            }
             audit.require(
                     !Objects.equals(lives.current.get(gap.sender()).moment, lives.current.get(gap.recipient()).moment),
                     Promise.RESTORES,
@@ -87,7 +112,9 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
     }
 
     @Override
-    public void onGoneGroups() {}
+    public void onGoneGroups() {
+        note("some groups are gone", lives -> audit.deliveries.onGoneGroups());
+    }
 
     @Override
     public void beforeRelease(String group) {

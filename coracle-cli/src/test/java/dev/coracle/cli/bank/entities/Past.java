@@ -1,5 +1,8 @@
 package dev.coracle.cli.bank.entities;
 
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Problem;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -10,7 +13,20 @@ import java.util.stream.Stream;
 final class Past {
     record Sent(Mail mail) {}
 
-    record Received(Mail mail) {}
+    /** @param code the reason of a refund, unless an operator has caused it; otherwise empty */
+    record Received(Mail mail, String code) {
+        static Received of(Letter letter) {
+            Problem reason = letter.reason();
+            return new Received(
+                    Mail.of(letter), reason == null || reason.text().contains("discarded") ? "" : reason.code());
+        }
+
+        /** Whether the framework has returned a message because there were no cards. */
+        boolean isReturnOfCards() {
+            return Account.isCard(mail.from())
+                    && (code.equals(Refusal.SHARDS_DELETED) || (code.equals(Refusal.UNDELIVERED) && !mail.mayBounce()));
+        }
+    }
 
     final Past before;
 

@@ -4,7 +4,7 @@ package dev.coracle.cli.bank.entities;
 enum Promise {
     /** Results, refusals and reads fit the order of the log, and a failure's certainty is true. */
     LINEARIZABLE,
-    /** A call counts once, and a repetition with its request key gets the first answer. */
+    /** A call counts once, and a repetition with its request key gets the first answer. Only another command with that key is refused for it. */
     ONCE,
     /** A command's rows and effects count together or not at all, and what it throws stops no replica. */
     ATOMIC,
@@ -16,6 +16,12 @@ enum Promise {
     TIMERS,
     /** A message counts once and in its order, or else its refund does. */
     MESSAGES,
+    /** A full shard runs its messages while it may send, so no ring of shards waits for itself. */
+    PROGRESS,
+    /** A deletion says what it drops. Messages to the deleted shards come back once, and none reaches their successors too. */
+    DELETIONS,
+    /** Beside its rows, a replica keeps nothing for an entity, a timer or a request key. */
+    BOUNDED_HEAP,
     /** Each event arrives, under one id. */
     EVENTS,
     /** A restore or a recovery keeps what it says, and a copy waits for its release. */

@@ -8,14 +8,24 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.testkit.internal.operations.Release;
 import java.time.Instant;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The application's code on one replica. No two runs of a command do the same, and some throw after they have written.
  *
  * @param fee differs between hosts
  * @param fanOut the most messages that a call sends at once
+ * @param messages counts the runs of messages that have returned
  */
-record Rules(Release release, int fee, int fanOut, int tickMillis, Random random, Audit audit, Life life) {
+record Rules(
+        Release release,
+        int fee,
+        int fanOut,
+        int tickMillis,
+        Random random,
+        Audit audit,
+        Life life,
+        AtomicLong messages) {
     /** Set while a leader decides, so a rule that runs anywhere else throws. */
     static final ThreadLocal<Rules> CURRENT = new ThreadLocal<>();
 
@@ -48,6 +58,9 @@ record Rules(Release release, int fee, int fanOut, int tickMillis, Random random
                     send(run, account, step.text(), step.as(Step.Kind.MESSAGE), true);
                 }
                 run.hasSucceeded = true;
+            }
+            if (step.kind() == Step.Kind.MESSAGE) {
+                messages.incrementAndGet();
             }
             return run.id;
         } catch (Refusal refusal) {
@@ -143,7 +156,7 @@ record Rules(Release release, int fee, int fanOut, int tickMillis, Random random
     }
 
     private void send(Run run, Entity<Account> account, String to, Step step, boolean hasRefund) {
-        EntityType<Account> type = to.equals(Account.NOBODY) ? Account.NOWHERE : Account.TYPE;
+        EntityType<Account> type = Account.typeOf(to);
         if (hasRefund) {
             account.send(type, to, step, step.as(Step.Kind.REFUND));
         } else {

@@ -10,7 +10,7 @@ import dev.coracle.entities.Entity;
  * @param depth how many generations of timers and messages may follow
  * @param version earlier releases cannot decode it
  * @param bug not 0 if its message stops the recipient until that bug is fixed
- * @param text the recipient of that message, or padding
+ * @param text the recipient of that message, a call's request key, or padding
  */
 record Step(long id, Kind kind, int depth, int version, int bug, String text)
         implements Account.Request, Command<Account, Long> {
@@ -35,6 +35,11 @@ record Step(long id, Kind kind, int depth, int version, int bug, String text)
 
     Step as(Kind other) {
         return new Step(id, other, depth, version, bug, text);
+    }
+
+    /** Unique for a call without a request key. */
+    String requestKey() {
+        return bug == 0 && !text.isEmpty() ? text : toString();
     }
 
     /** Whether each run throws, so that an operator must discard it. */

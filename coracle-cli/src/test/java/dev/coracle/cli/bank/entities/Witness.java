@@ -37,6 +37,9 @@ final class Witness implements InvocationHandler {
 
     private static final int ENTRIES_PER_DIGEST = 16;
 
+    /** A replica may keep something for each kind of job, and for each other shard. */
+    private static final int MAX_RETAINED_OBJECTS = 10;
+
     private final ShardMachine shard;
     private final Audit audit;
     private final Function<Life, Rules> deployed;
@@ -104,7 +107,7 @@ final class Witness implements InvocationHandler {
         return result;
     }
 
-    private void after(String method, Object[] arguments) {
+    private void after(String method, Object[] arguments) throws IllegalAccessException {
         switch (method) {
             case "restore", "open" -> past = audit.onLoaded(life, index(), digest());
             case "snapshot", "checkpoint" -> audit.onRows(life, past, index(), digest());
@@ -112,6 +115,13 @@ final class Witness implements InvocationHandler {
                 past = audit.onApplied(life, past, (Input) arguments[0], index());
                 lastBatch = arguments[0] instanceof Batch batch ? batch : lastBatch;
                 if (index() % ENTRIES_PER_DIGEST == 0) {
+                    int objects = Retained.largestCollectionOf(shard);
+                    audit.require(
+                            objects <= MAX_RETAINED_OBJECTS,
+                            Promise.BOUNDED_HEAP,
+                            "%s keeps %d objects",
+                            life,
+                            objects);
                     audit.onRows(life, past, index(), digest());
                 }
             }
@@ -134,8 +144,15 @@ final class Witness implements InvocationHandler {
         }
         Rules.CURRENT.set(rules);
         try {
-            return shard.decide(turn)
-                    .map(batch -> lastBatch != null && rules.random().nextInt(50) == 0 ? lastBatch : batch);
+            long messages = rules.messages().get();
+            boolean maySend = turn.roomBytes() > 0;
+            Optional<Input> next = shard.decide(turn);
+            audit.require(
+                    next.isPresent() || !maySend || rules.messages().get() == messages,
+                    Promise.PROGRESS,
+                    "%s lets a message wait although it may send",
+                    life);
+            return next.map(batch -> lastBatch != null && rules.random().nextInt(50) == 0 ? lastBatch : batch);
         } catch (RuntimeException | StackOverflowError e) {
             audit.require(false, Promise.ATOMIC, "%s stops: %s", life, Texts.describe(e));
             throw e;

@@ -9,8 +9,8 @@ import dev.coracle.entities.internal.schema.Schema;
 public final class ShardAccess {
     private ShardAccess() {}
 
-    public static ShardMachine onDisk(EntityType<?> type, String group) {
-        return new RocksShard(Schema.of(type), group, new Neighbours());
+    public static ShardMachine onDisk(EntityType<?> type, String group, Neighbours neighbours) {
+        return new RocksShard(Schema.of(type), group, neighbours);
     }
 
     public static RowSource rowsOf(ShardMachine shard) {

@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.client;
 
-import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
 import dev.coracle.effects.DecidingStateMachine;
@@ -16,28 +15,47 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The way to the shards of one type. */
-public interface Router {
-    int shards();
+public final class Router {
+    /** The way to one shard. */
+    public interface Shard {
+        /** As {@code RaftClient.call}. */
+        <T extends @Nullable Object> CompletableFuture<T> call(
+                Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader);
+    }
 
-    int shardOf(String key);
+    private final List<Shard> shards;
+    private final ToIntFunction<String> shardOfKey;
 
-    /** As {@code RaftClient.call}. */
-    <T extends @Nullable Object> CompletableFuture<T> send(
-            int shard,
-            Input request,
-            DecidingStateMachine.Mode mode,
-            @Nullable Duration timeout,
-            Function<Answer, T> reader);
+    private Router(List<Shard> shards, ToIntFunction<String> shardOfKey) {
+        this.shards = shards;
+        this.shardOfKey = shardOfKey;
+    }
 
-    /** The same with the checks and errors that all requests share. */
-    default <T extends @Nullable Object> CompletableFuture<T> request(
+    public static Router to(Shards<Input, Answer> set) {
+        return new Router(set.all().stream().<Shard>map(client -> client::call).toList(), set::indexOf);
+    }
+
+    public static Router toOne(Shard shard) {
+        return new Router(List.of(shard), key -> 0);
+    }
+
+    int shards() {
+        return shards.size();
+    }
+
+    int shardOf(String key) {
+        return shardOfKey.applyAsInt(key);
+    }
+
+    /** Calls a shard, with the checks and errors that all requests share. */
+    <T extends @Nullable Object> CompletableFuture<T> request(
             int shard,
             Input request,
             DecidingStateMachine.Mode mode,
             @Nullable Duration timeout,
             Function<Answer, T> reader) {
         RuleScope.refuseRequestInside();
-        return this.<T>send(shard, request, mode, timeout, answer -> {
+        return shards.get(shard).<T>call(request, mode, timeout, answer -> {
             try {
                 return reader.apply(answer);
             } catch (IllegalArgumentException e) {
@@ -55,33 +73,5 @@ public interface Router {
                                 e);
             }
         });
-    }
-
-    static Router to(Shards<Input, Answer> shards) {
-        return to(shards.all(), shards::indexOf);
-    }
-
-    static Router to(List<RaftClient<Input, Answer>> shards, ToIntFunction<String> shardOfKey) {
-        return new Router() {
-            @Override
-            public int shards() {
-                return shards.size();
-            }
-
-            @Override
-            public int shardOf(String key) {
-                return shardOfKey.applyAsInt(key);
-            }
-
-            @Override
-            public <T extends @Nullable Object> CompletableFuture<T> send(
-                    int shard,
-                    Input request,
-                    DecidingStateMachine.Mode mode,
-                    @Nullable Duration timeout,
-                    Function<Answer, T> reader) {
-                return shards.get(shard).call(request, mode, timeout, reader);
-            }
-        };
     }
 }

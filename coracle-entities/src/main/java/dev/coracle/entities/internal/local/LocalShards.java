@@ -53,7 +53,7 @@ public final class LocalShards {
             throw new IllegalArgumentException(
                     "type: \"" + type + "\" is none of " + shards.keySet() + "; pass it to TestEntities.of");
         }
-        return shard;
+        return Router.toOne(shard);
     }
 
     public <T> List<T> events(Topic<T> topic) {
@@ -108,7 +108,7 @@ public final class LocalShards {
                 + " rounds in which no time has passed");
     }
 
-    private final class LocalShard implements Router {
+    private final class LocalShard implements Router.Shard {
         private final MapShard machine;
         private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
         private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
@@ -119,22 +119,8 @@ public final class LocalShards {
         }
 
         @Override
-        public int shards() {
-            return 1;
-        }
-
-        @Override
-        public int shardOf(String key) {
-            return 0;
-        }
-
-        @Override
-        public <T extends @Nullable Object> CompletableFuture<T> send(
-                int shard,
-                Input request,
-                DecidingStateMachine.Mode mode,
-                @Nullable Duration timeout,
-                Function<Answer, T> reader) {
+        public <T extends @Nullable Object> CompletableFuture<T> call(
+                Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader) {
             try {
                 return CompletableFuture.completedFuture(reader.apply(answer(request, mode)));
             } catch (RaftException e) {

@@ -8,6 +8,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.PendingTimer;
+import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.Positions;
 import dev.coracle.internal.effects.state.Receipt;
@@ -46,6 +47,18 @@ class CallFormatsTest {
                                 List.of(new PendingTimer("t", Instant.ofEpochMilli(6), ID)))));
 
         assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/effect-calls.txt")));
+    }
+
+    @Test
+    void theStatusOfEntitiesKeepsItsBytes() throws Exception {
+        EffectsStatus status = new EffectsStatus(
+                true, false, List.of(), 1, Duration.ZERO, 2, 3, List.of(), false, true, 4, List.of(), 5, 6);
+        byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/effects-status-parked"));
+        ByteWriter out = new ByteWriter();
+        ReportCodec.write(status, out);
+
+        assertThat(out.toByteArray()).isEqualTo(fixture);
+        assertThat(ReportCodec.readStatus(new ByteReader(fixture))).isEqualTo(status);
     }
 
     /** A request, followed by its answer. */

@@ -17,8 +17,16 @@ public interface Business {
     /** The names that the operator may create and delete, if any. */
     List<String> tenants();
 
-    /** The name of the type of all groups. It must have three replicas. */
+    /** The name of the type of all groups but the {@link #deletableShards}. Each type must have three replicas. */
     String type();
+
+    /** The shards of a declared set that the operator may delete and create again, if any. The set has the name of its type. */
+    default List<String> deletableShards() {
+        return List.of();
+    }
+
+    /** Sets whether the hosts that start from now on declare that set. */
+    default void setDeclared(boolean isDeclared) {}
 
     /** Gives a host the groups, the type and the publishers of a release. */
     void configure(RaftHostBuilder host, Release release);

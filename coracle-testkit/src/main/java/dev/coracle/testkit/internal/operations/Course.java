@@ -133,7 +133,7 @@ public final class Course implements AutoCloseable {
         int machine = random.nextInt(site.machines());
         return switch (operation) {
             case CREATE -> groupOperations.create(random);
-            case DELETE -> groupOperations.delete(random);
+            case DELETE -> groupOperations.delete(random) || groupOperations.replaceShards(random);
             case MOVE -> groupOperations.move(random);
             case TRANSFER -> groupOperations.transfer(random);
             case BALANCE -> groupOperations.balance();

@@ -19,12 +19,16 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         String name = Groups.any(free.isEmpty() ? business.tenants() : free, random);
         return groups.with(List.of(name), () -> {
             delete(name, random);
-            business.reports().beforeChange(name, new Change.Creation());
-            waiting.call("create " + name, () -> fleet.client().create(name, business.type()));
-            business.reports().afterChange(name);
+            create(name, business.type(), List.of(name));
             groups.add(name);
             return true;
         });
+    }
+
+    private void create(String name, String type, List<String> parts) {
+        parts.forEach(part -> business.reports().beforeChange(part, new Change.Creation()));
+        waiting.call("create " + name, () -> fleet.client().create(name, type));
+        parts.forEach(business.reports()::afterChange);
     }
 
     boolean delete(SplittableRandom random) {
@@ -42,11 +46,39 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         if (!groups.existing().contains(name)) {
             return false;
         }
+        delete(name, List.of(name), random);
+        groups.remove(name);
+        return true;
+    }
+
+    /** Deletes the deletable shards as the manual says, and creates them again, while the other groups go on sending to them. */
+    boolean replaceShards(SplittableRandom random) {
+        List<String> shards = business.deletableShards();
+        return !shards.isEmpty()
+                && groups.withEverything(() -> {
+                    String set = shards.get(0).replaceFirst("/.*", "");
+                    declare(false);
+                    waiting.pause(10 + random.nextInt(10));
+                    delete(set, shards, random);
+                    waiting.pause(random.nextInt(10));
+                    declare(true);
+                    create(set, set, shards);
+                    return true;
+                });
+    }
+
+    private void declare(boolean isDeclared) {
+        business.setDeclared(isDeclared);
+        fleet.machines().forEach(fleet::restart);
+        fleet.machines().forEach(fleet::awaitReady);
+    }
+
+    private void delete(String name, List<String> parts, SplittableRandom random) {
         if (random.nextInt(5) == 0) {
-            business.setOutage(name, true);
+            business.setOutage(parts.get(0), true);
             waiting.pause(10);
         }
-        business.reports().beforeChange(name, new Change.Deletion());
+        parts.forEach(part -> business.reports().beforeChange(part, new Change.Deletion()));
         DeletionReport report = waiting.call(
                 "delete " + name,
                 () -> random.nextBoolean()
@@ -54,16 +86,16 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
                         : site.within(
                                 random.nextInt(site.machines()),
                                 host -> host.deleteAndReport(name).join()));
-        business.setOutage(name, false);
+        business.setOutage(parts.get(0), false);
         site.note(name + ": " + report);
-        if (report.existed() && report.unanswered().isEmpty()) {
-            business.reports().onDeleted(name, report.dropped().get(name));
-        } else {
-            business.reports().onDeletedInDoubt(name);
+        for (String part : parts) {
+            if (report.existed() && report.unanswered().isEmpty()) {
+                business.reports().onDeleted(part, report.dropped().get(part));
+            } else {
+                business.reports().onDeletedInDoubt(part);
+            }
+            business.reports().afterChange(part);
         }
-        business.reports().afterChange(name);
-        groups.remove(name);
-        return true;
     }
 
     boolean move(SplittableRandom random) {

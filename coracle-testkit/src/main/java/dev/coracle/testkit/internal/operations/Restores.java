@@ -32,7 +32,11 @@ record Restores(
     /** Restores a group beside its original, from a backup of all groups or of that one. */
     boolean copy(SplittableRandom random) {
         backups.takeFirst(random);
-        String source = Groups.any(groups.inUse(), random);
+        String source = Groups.any(
+                groups.inUse().stream()
+                        .filter(name -> !business.deletableShards().contains(name))
+                        .toList(),
+                random);
         return groups.with(List.of(Groups.COPY, source), () -> {
             boolean isAlone = random.nextBoolean() && groups.existing().contains(source);
             Backup backup = isAlone ? backups.ofGroup(source) : backups.choose(random);
