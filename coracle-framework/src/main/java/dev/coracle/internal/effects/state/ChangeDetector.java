@@ -126,18 +126,18 @@ public final class ChangeDetector {
     private void onDifference(EffectEntry.Digest entry, EntryInfo info) {
         stopIfChanged(entry);
         differingIndex = entry.last();
-        if (warnings.isEmpty()) {
-            warnings = List.of(describe(entry)
-                    + "A rule was changed, or depends on more than the log, so the members' states may differ. Give all members the"
-                    + " same application, and compare them with `cluster verify`. " + GUIDE);
-            LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
-        }
         Doubt open = doubt;
         if (open != null) {
             doubt = new Doubt(open.first, open.firstMillis, open.isPinned, entry, info.index());
         } else if (!hasAccepted && entry.last() > agreed().after()) {
             doubt = new Doubt(entry, EffectRules.millisOf(info), pinnedIndex > entry.after(), entry, info.index());
             onDoubt.run();
+        }
+        if (warnings.isEmpty()) {
+            warnings = List.of(describe(entry)
+                    + "A rule was changed, or depends on more than the log, so the members' states may differ. Give all members the"
+                    + " same application, and compare them with `cluster verify`. " + GUIDE);
+            LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
         }
     }
 

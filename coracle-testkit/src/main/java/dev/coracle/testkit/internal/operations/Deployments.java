@@ -1,12 +1,14 @@
 package dev.coracle.testkit.internal.operations;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.Raft;
 import dev.coracle.RaftStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -117,19 +119,31 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
                             "move " + group,
                             () -> fleet.client().move(group.name(), Groups.any(group.hosts(), random), id)));
         }
-        waiting.pause(60 + random.nextInt(40));
-        waiting.untilNone(
-                "stopping the changed replicas",
-                () -> fleet.sightings().stream()
-                        .filter(replica -> replica.machine() == machine && !replica.hasStopped())
-                        .map(Fleet.Sighting::status)
-                        .filter(status -> differsUpTo(status, past.getOrDefault(status.name(), 0L)))
-                        .toList());
+        for (int checks = 12 + random.nextInt(8); checks > 0; checks--) {
+            waiting.pause(5);
+            requireSamePast(machine, past);
+        }
     }
 
-    private static boolean differsUpTo(GroupStatus replica, long index) {
+    /** @param past the commit index of each group before the trial */
+    private void requireSamePast(int machine, Map<String, Long> past) {
+        for (Map.Entry<String, Long> group : new TreeMap<>(past).entrySet()) {
+            Optional<RaftStatus> replica = waiting.call(
+                    "the status of " + group.getKey(),
+                    () -> site.within(
+                            machine, host -> host.replica(group.getKey()).map(Raft::status)));
+            Waiting.requireNone(replica.stream()
+                    .filter(status -> status.isReady() && differsUpTo(status, group.getValue()))
+                    .map(status -> "a changed release has rewritten the past of " + group.getKey())
+                    .toList());
+        }
+    }
+
+    /** A later snapshot may be the leader's, which has replaced what differed. */
+    private static boolean differsUpTo(RaftStatus replica, long index) {
         Matcher warning = LAST_DIFFERING.matcher(replica.warnings().toString());
-        return warning.find() && Long.parseLong(warning.group(1)) <= index;
+        long differing = warning.find() ? Long.parseLong(warning.group(1)) : 0;
+        return replica.snapshotIndex() < differing && differing <= index;
     }
 
     private List<String> stoppedOn(int machine) {
