@@ -377,15 +377,30 @@ class ChangedApplicationTest {
         assertAgrees(founder(2, PREVIOUS));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void changedVotersStopNoMemberThatRanBeforeThem(int count) {
+    @Test
+    void aChangedLeaderStopsNoMemberThatRanBeforeIt() {
         RaftHost unchanged = found().get(2);
-        IntStream.range(0, count).forEach(machine -> founder(machine, CHANGED));
+        founder(0, CHANGED);
 
         payAt(0);
 
         assertOnlyWarns(unchanged);
+    }
+
+    /** It cannot tell this from being the changed one, beside others that were merely restarted. */
+    @Test
+    void aMemberThatRanBeforeAChangedMajorityRunsOnButCarriesNothingOut() {
+        RaftHost unchanged = found().get(2);
+        founder(0, CHANGED);
+        founder(1, CHANGED);
+
+        payAt(0);
+        payAt(2);
+
+        assertThat(unchanged.status("buyer").orElseThrow().unreadyReason()).contains("its effects differ");
+        assertThat(unchanged.status("buyer").orElseThrow().warnings()).isNotEmpty();
+        assertThat(published).hasSize(2 * CHANGED);
+        assertAgrees(founder(2, CHANGED));
     }
 
     @Test

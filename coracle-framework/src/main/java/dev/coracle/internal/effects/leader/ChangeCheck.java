@@ -25,7 +25,7 @@ public final class ChangeCheck {
     /** Why a member in doubt is not ready. */
     public static final String IN_DOUBT =
             "its effects differ from those in the log, and no majority of the voters has told yet whose application"
-                    + " has changed; start those that are down, or the previous application";
+                    + " has changed; start those that are down, or give it the application that the others have";
 
     /** A leader in doubt offers its leadership in every so many rounds, since each offer interrupts the group's commands. */
     private static final int ROUNDS_PER_OFFER = 4;
@@ -153,17 +153,17 @@ public final class ChangeCheck {
         if (!isOpen(round.doubt) || membership.get().index() != round.members.index()) {
             return;
         }
-        // An application changes only at a start. A process that is older than the digest and than the voter has not
-        // brought the change.
+        // An application changes only at a start. A process that is older than the digest and than the voter may be
+        // the unchanged one.
         long digestAgeMillis = proposals.clock().estimateMillis() - round.doubt.firstMillis();
         boolean isOlderThanDigest = TimeUnit.NANOSECONDS.toMillis(uptimeNanos()) > digestAgeMillis;
-        boolean opposes = round.vote.add(voter, answer, isOlderThanDigest ? uptimeNanos() : 0);
+        boolean agrees = round.vote.add(voter, answer, isOlderThanDigest ? uptimeNanos() : 0);
         if (round.vote.isOutvoted()) {
             stop.accept(detector.onOutvoted(
                     round.vote.agreedAfter(), round.doubt.latest().last()));
         } else if (round.vote.isAccepted()) {
             accept();
-        } else if (opposes
+        } else if (agrees
                 && rounds >= ROUNDS_PER_OFFER
                 && proposals.node().leader() == proposals.node().id()) {
             rounds = 0;

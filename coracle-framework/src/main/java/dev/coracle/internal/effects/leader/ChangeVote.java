@@ -43,7 +43,7 @@ final class ChangeVote {
     /** The voters whose answers show that this member has changed. */
     private final Set<Long> opposing = new TreeSet<>();
 
-    /** This member, and the voters whose answers do not show that. */
+    /** This member, and the voters that differ from the digest too, or that have a newer version like its leader. */
     private final Set<Long> accepting = new TreeSet<>();
 
     private long agreedAfter;
@@ -65,20 +65,22 @@ final class ChangeVote {
     }
 
     /**
-     * Returns whether the voter opposes this member.
+     * Returns whether the voter agrees with the log, and so should lead instead of this member.
      *
-     * @param minUptimeNanos a voter that has run for less may be the one that was changed
+     * @param minUptimeNanos a voter that has run for less may be the one that was changed, so its agreement decides nothing
      */
     boolean add(long voter, Answer answer, long minUptimeNanos) {
         boolean isUpgraded = ownVersion < Math.min(digest.applicationVersion(), answer.applicationVersion);
-        if (answer.agreesAfter > digest.after() || isUpgraded || answer.uptimeNanos < minUptimeNanos) {
+        if (answer.agreesAfter > digest.after() || isUpgraded) {
             accepting.add(voter);
-        } else if (!answer.isInDoubt) {
-            // One in doubt may yet stop, and a majority must remain.
+            return false;
+        }
+        // One in doubt may yet stop, and a majority must remain.
+        if (!answer.isInDoubt && answer.uptimeNanos >= minUptimeNanos) {
             opposing.add(voter);
             agreedAfter = Math.max(agreedAfter, answer.agreesAfter);
         }
-        return opposing.contains(voter);
+        return !answer.isInDoubt;
     }
 
     boolean isOutvoted() {
