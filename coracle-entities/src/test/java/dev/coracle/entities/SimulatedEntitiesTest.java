@@ -143,6 +143,36 @@ class SimulatedEntitiesTest {
         assertThat(total()).isEqualTo(6000 + 6 * 20 * 2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOrderlyHandoverBlamesNoJob(boolean closes) {
+        start(13, 1);
+        on(0).of("ann")
+                .call(rule(account -> IntStream.range(0, 200)
+                        .forEach(i -> account.schedule("t" + i, account.now().plusSeconds(1), new Book(1)))))
+                .join();
+        int first = hosts.leader(SHARD);
+        int second = (first + 1) % 3;
+        var replica = hosts.host(first).replica(SHARD).orElseThrow();
+        replica.transferLeadership(
+                        hosts.host(second).replica(SHARD).orElseThrow().id())
+                .join();
+        // The second leader has inherited the timers, and so runs each under a mark.
+        await(() -> replica.effectsStatus().timers() < 200);
+        assertThat(total()).isLessThan(100);
+
+        if (closes) {
+            HostFaults.of(hosts).process(second).start(hosts.host(second)::close);
+        } else {
+            replica.transferLeadership(replica.id()).join();
+        }
+
+        await(() ->
+                replica.effectsStatus().timers() == 0 || replica.effectsStatus().parked() > 0);
+        assertThat(parked(first)).isEmpty();
+        assertThat(on(first).of("ann").find().join()).contains(new Account(200));
+    }
+
     @Test
     void aRingOfFullShardsDrains() {
         type = type.maxEffectBytes(2000);

@@ -69,7 +69,10 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** Whether the machine should return, since the turn has had its time. */
         boolean isOver();
 
-        /** Whether the group is a copy whose timers and messages wait for {@link EffectsControl#releasePublishers}. */
+        /**
+         * Whether timers and messages must wait. Either the group is a copy that awaits {@link EffectsControl#releasePublishers}, or this member
+         * hands its leadership over after this turn's command.
+         */
         boolean isHeld();
 
         /** How many bytes of events and messages the group has room for. The machine must keep to that: no command is refused for it. */

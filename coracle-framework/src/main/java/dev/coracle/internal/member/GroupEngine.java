@@ -328,6 +328,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 context.dialect().leaderRules(),
                 context.newcomers(),
                 effects.admission,
+                effects.<C, R>decisions(),
                 context.identity(),
                 context.caller(),
                 context.contacts(),

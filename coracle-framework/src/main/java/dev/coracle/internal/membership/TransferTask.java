@@ -37,7 +37,7 @@ public record TransferTask(long target) implements VoidTask {
     public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             if (members.configuration().voters().contains(target)) {
-                local.node().transferLeadership(target, deadlineNanos, Replies.withoutResult(reply));
+                local.transferTo(target, deadlineNanos, Replies.withoutResult(reply));
             } else {
                 reply.failed(Replies.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
             }

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,7 @@ public record TaskContext(
         LeaderRules rules,
         NewcomerCheck newcomers,
         CommandGate commands,
+        @Nullable OwnWork ownWork,
         GroupIdentity identity,
         Caller caller,
         GroupContacts contacts,
@@ -121,9 +123,40 @@ public record TaskContext(
         }));
     }
 
+    /** Transfers leadership once the leader's own work is held, but waits for that at most half an election timeout. */
+    public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
+        OwnWork work = ownWork;
+        if (work == null || target == node.id()) {
+            node.transferLeadership(target, deadlineNanos, reply);
+            return;
+        }
+        AtomicBoolean hasBegun = new AtomicBoolean();
+        Runnable transfer = new Runnable() {
+            @Override
+            public void run() {
+                if (!hasBegun.getAndSet(true)) {
+                    node.transferLeadership(
+                            target,
+                            deadlineNanos,
+                            Replies.of(
+                                    leader -> {
+                                        work.release(this);
+                                        reply.done(leader);
+                                    },
+                                    failure -> {
+                                        work.release(this);
+                                        reply.failed(failure);
+                                    }));
+                }
+            }
+        };
+        work.hold(transfer);
+        timer.schedule(transfer, Math.max(0, Math.min(electionNanos, deadlineNanos - clock.nanoTime()) / 2));
+    }
+
     /** Tries the candidates in turn: one whose disk is full or whose state machine stalls does not take over. */
     private void transferToFirst(List<Long> candidates, long deadlineNanos, Reply<?> reply) {
-        node.transferLeadership(candidates.get(0), deadlineNanos, new Reply<>() {
+        transferTo(candidates.get(0), deadlineNanos, new Reply<>() {
             @Override
             public void done(Long leader) {
                 reply.failed(notLeader(leader));

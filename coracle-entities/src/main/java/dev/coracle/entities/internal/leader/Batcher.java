@@ -67,6 +67,9 @@ public final class Batcher {
                     sources.add(() -> jobs.step(lane));
                 }
             }
+        } else if (batch.mark != null && batch.mark.term() == turn.term()) {
+            // Otherwise the next leader would blame a job that has done no harm.
+            batch.mark = null;
         }
         Collections.rotate(sources, turns++);
         fill(

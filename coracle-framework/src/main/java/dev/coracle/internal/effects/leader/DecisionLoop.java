@@ -6,6 +6,7 @@ import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.CallTask;
 import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.request.OwnWork;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.settings.Version;
@@ -18,6 +19,7 @@ import dev.coracle.raft.Check;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Gives a {@link DecidingStateMachine} its turns while this member leads, proposes their commands, and answers the calls. Under load, each
  * turn begins on the applier as soon as that has applied the command before. Thread-safe.
  */
-public final class DecisionLoop<C, R extends @Nullable Object> implements CallTask.Receiver<R> {
+public final class DecisionLoop<C, R extends @Nullable Object> implements CallTask.Receiver<R>, OwnWork {
     /** Queries and the other groups of the applier's pool wait meanwhile. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -58,6 +60,9 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
     /** Invariant: true exactly while one turn is being prepared, runs, or has its command in flight. */
     private final AtomicBoolean busy = new AtomicBoolean();
+
+    /** One for each open handover. */
+    private final List<Runnable> holds = new CopyOnWriteArrayList<>();
 
     /** Whether something has happened since the last turn began. */
     private volatile boolean wanted;
@@ -96,6 +101,18 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         } else {
             reply.failed(refusal);
         }
+    }
+
+    @Override
+    public void hold(Runnable onHeld) {
+        holds.add(onHeld);
+        wake();
+    }
+
+    @Override
+    public void release(Runnable onHeld) {
+        holds.remove(onHeld);
+        worker.schedule(this::wake, 0);
     }
 
     public void onLeader(long leader, long term) {
@@ -213,20 +230,22 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         Optional<C> command = tracker.asApply(() -> CallbackDispatcher.withoutWaits(() -> machine.decide(turn)));
         List<CallQueue.Answered<R>> answers = calls.endTurn(turn.term);
         if (answers == null || (command.isEmpty() && answers.isEmpty())) {
+            turn.handovers.forEach(Runnable::run);
             return false;
         }
         Check.that(command.isPresent(), "calls were answered without a command");
         byte[] data = NativeFormat.INSTANCE.wrap(commands.encode(command.orElseThrow()));
         long deadlineNanos = turn.deadlineNanos();
-        Reply<@Nullable Object> reply =
-                Replies.<@Nullable Object>of(applied -> onApplied(answers), failure -> onFailure(answers, failure));
+        Reply<@Nullable Object> reply = Replies.<@Nullable Object>of(
+                applied -> onApplied(turn, answers), failure -> onFailure(answers, failure));
         conditions.beginPolicy.beforeCommand(
                 Version.NONE, deadlineNanos, reply, () -> proposals.propose(data, deadlineNanos, reply));
         return true;
     }
 
-    private void onApplied(List<CallQueue.Answered<R>> answers) {
+    private void onApplied(Turn turn, List<CallQueue.Answered<R>> answers) {
         try {
+            turn.handovers.forEach(Runnable::run);
             // The real thread that watches bursts must not act in a simulation. Callbacks run elsewhere.
             Burst.runUnwatched(
                     answers.size(),
@@ -247,6 +266,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
     private final class Turn implements DecidingStateMachine.Turn<C, R> {
         private final long term;
         private final long beginNanos = timing.nanoTime();
+        private final List<Runnable> handovers = List.copyOf(holds);
         private final Instant now = Instant.ofEpochMilli(proposals.nowMillis());
         private final boolean closed = conditions.closure.refusesCommands();
         private final long roomBytes = conditions.limits.backlog.roomBytes();
@@ -303,7 +323,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
         @Override
         public boolean isHeld() {
-            return conditions.report.isCopyHeld();
+            return conditions.report.isCopyHeld() || !handovers.isEmpty();
         }
 
         @Override
