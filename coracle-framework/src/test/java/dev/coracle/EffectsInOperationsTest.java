@@ -209,6 +209,37 @@ class EffectsInOperationsTest {
         }
     }
 
+    /** Starts the second host, which is a cluster of its own, with or without two shards. */
+    private void restartWithShards(boolean declared) throws Exception {
+        client.close();
+        hosts.close();
+        RaftHostBuilder host = hosts.alone(2).type(Scripted.TYPE);
+        hosts.start(2, declared ? host.shards("carts", Scripted.TYPE, 2) : host);
+        hosts.get(2).awaitLeaders(Hosts.PATIENCE).join();
+        client = open(2, Hosts.PATIENCE);
+    }
+
+    @Test
+    void aShardThatIsRestoredIntoALaterSetHasNoGapToItself() throws Exception {
+        restartWithShards(true);
+        String payments = "send carts a paid;send carts b paid;send carts c paid;send carts d paid";
+        propose("carts/1", payments);
+        until("the payments", () -> status("carts/1").backlogs().isEmpty());
+        long own = count("carts/1", "paid");
+        assertThat(own).isPositive();
+        var backup = backup();
+        restartWithShards(false);
+        client.delete("carts").join();
+        restartWithShards(true);
+        client.create("carts", Scripted.TYPE).join();
+
+        client.restore(backup.get().only("carts/1").replacing());
+        propose("carts/1", payments);
+
+        assertThat(client.gaps().join().gaps()).noneMatch(gap -> gap.recipient().equals("carts/1"));
+        until("the next payments", () -> count("carts/1", "paid") == 2 * own);
+    }
+
     @Test
     void aDeletionRefusesCommandsAndLetsTheEffectsLeave() {
         database = new CompletableFuture<>();

@@ -207,7 +207,10 @@ public final class AddressBook {
         } else if (first == null) {
             return catalogue.nextGroup() > binding.group();
         }
-        return first.id() > binding.group() && !(isInherited(binding, catalogue) && isRestored(first));
+        // A shard may be restored alone into a later set, and must not forget its messages to itself.
+        String own = state.origin().group();
+        boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
+        return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
     }
 
     private boolean awaitsRestore(String name, CatalogueState catalogue) {
