@@ -251,4 +251,31 @@ class HostReplacementTest {
         assertAllServe();
         assertThat(cluster.host(0).groups()).doesNotContainKey("old");
     }
+
+    @Test
+    void aGroupThatLosesItsEarlierVotersInTheMiddleOfAMoveMayBeRecovered() {
+        found(5, 1);
+        client.pauseMoves().join();
+        HostedGroup<?, ?> group = cluster.group("carts/0");
+        int leader = all().filter(host -> group.node(host) != null
+                        && group.node(host).view().leader() == group.node(host).id())
+                .findFirst()
+                .orElseThrow();
+        List<Integer> followers = all().filter(host -> host != leader && group.node(host) != null)
+                .boxed()
+                .toList();
+        List<Long> lost = followers.stream().map(cluster::id).toList();
+        int target = all().filter(host -> group.node(host) == null).findFirst().orElseThrow();
+        var unused = client.move("carts/0", lost.get(0), cluster.id(target));
+        assertThat(processes.runUntil(
+                        () -> group.node(leader).view().configuration().isJoint(), LIMIT))
+                .isTrue();
+
+        followers.forEach(this::loseVolume);
+        processes.run(LIMIT);
+        lost.forEach(id -> client.removeLost(id).join());
+        assertThat(group.node(leader).view().configuration().isJoint()).isTrue();
+
+        assertThat(client.planRecovery("carts/0").join().survivor()).isIn(cluster.id(leader), cluster.id(target));
+    }
 }

@@ -179,7 +179,7 @@ public final class GroupRecoverer {
                             && (voters.contains(replica.memberId()) || silent.contains(replica.host())))
                     .map(ReplicaRow::host)
                     .toList();
-            if (alive.size() > voters.size() / 2) {
+            if (alive.size() > voters.size() / 2 && !(silent.isEmpty() && allLackMajority(row, lost))) {
                 throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
                         + " may still be a majority. "
                         + (silent.isEmpty()
@@ -187,6 +187,17 @@ public final class GroupRecoverer {
                                 : "The hosts " + silent
                                         + " might only be cut off: start them, or remove them as lost"));
             }
+        }
+
+        /** A group that loses most of its earlier voters in the middle of a move cannot go on, however many of the new ones run. */
+        private boolean allLackMajority(GroupRow row, List<Long> lost) {
+            List<Long> sound = row.replicas().stream()
+                    .filter(replica -> !lost.contains(replica.host()))
+                    .map(ReplicaRow::memberId)
+                    .toList();
+            return facts.entrySet().stream()
+                    .allMatch(told ->
+                            lost.contains(told.getKey()) || told.getValue().lacksMajority(sound));
         }
 
         private Founding founding(GroupRow row, long survivor) {

@@ -421,7 +421,8 @@ public final class ReplicaSlot {
                         lastVoters(),
                         "",
                         lastSource(),
-                        view == null ? 0 : view.commit());
+                        view == null ? 0 : view.commit(),
+                        view == null ? List.of() : view.configuration().votersOutgoing());
     }
 
     /** Whether the replica runs, and has entries that are not on its disk yet. */
