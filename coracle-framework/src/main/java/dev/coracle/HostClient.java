@@ -165,9 +165,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /** Shards, and the type for which they were made. */
-    private record KnownShards(GroupType<?, ?, ?> type, Shards<?, ?> shards) {}
-
     private final ClientOrigin root;
+
     private final PendingRequests rootRequests;
     private final OperatorCalls calls;
     private final GroupClients groups;
@@ -224,13 +223,21 @@ public final class HostClient implements AutoCloseable {
     @SuppressWarnings("unchecked") // The shards were made for the same type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         KnownShards known = knownShards.get(name);
-        if (known != null && known.type.equals(type)) {
-            return (Shards<C, R>) known.shards;
+        if (known != null && known.isDeleted().getAsBoolean()) {
+            // The other shards may not have noticed yet.
+            forget(name);
+        } else if (known != null && known.type().equals(type)) {
+            return (Shards<C, R>) known.shards();
         }
         int count = groups.countShards(GroupNames.require("name", name), type.settings());
-        Shards<C, R> shards =
-                new Shards<>(name, count, shard -> clientOf(groups.shard(shard, type.settings(), name, count), type));
-        knownShards.put(name, new KnownShards(type, shards));
+        List<GroupClients.Group> ways = new ArrayList<>();
+        Shards<C, R> shards = new Shards<>(name, count, shard -> {
+            GroupClients.Group way = groups.shard(shard, type.settings(), name, count);
+            ways.add(way);
+            return clientOf(way, type);
+        });
+        knownShards.put(
+                name, new KnownShards(type, shards, () -> ways.stream().anyMatch(GroupClients.Group::isDeleted)));
         return shards;
     }
 

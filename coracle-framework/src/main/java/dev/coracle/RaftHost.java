@@ -58,7 +58,7 @@ public final class RaftHost implements AutoCloseable {
     private final World world;
 
     /** Each is created at its first use, and found by its name. */
-    private final Map<String, Shards<?, ?>> shards = new ConcurrentHashMap<>();
+    private final Map<String, KnownShards> shards = new ConcurrentHashMap<>();
 
     RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations, World world) {
         this.world = world;
@@ -105,8 +105,19 @@ public final class RaftHost implements AutoCloseable {
                     "shards: \"" + name + "\" is not declared as a set of shards; this host declares " + declarations);
         }
         requireType(name, declared.type().name(), type);
-        return (Shards<C, R>) shards.computeIfAbsent(
-                name, absent -> new Shards<>(name, declared.shards(), group -> client(group, type)));
+        KnownShards known = shards.get(name);
+        if (known == null || known.isDeleted().getAsBoolean()) {
+            // Looked up first, so that no client is older than its slot.
+            List<ReplicaSlot> slots = GroupNames.ofSet(name, declared.shards()).stream()
+                    .map(this::slot)
+                    .toList();
+            known = new KnownShards(
+                    type,
+                    new Shards<>(name, declared.shards(), group -> client(group, type)),
+                    () -> slots.stream().anyMatch(ReplicaSlot::isDeleted));
+            shards.put(name, known);
+        }
+        return (Shards<C, R>) known.shards();
     }
 
     /**

@@ -219,6 +219,13 @@ class EffectsInOperationsTest {
         client = open(2, Hosts.PATIENCE);
     }
 
+    private void createShardsAgain() throws Exception {
+        restartWithShards(false);
+        client.delete("carts").join();
+        restartWithShards(true);
+        client.create("carts", Scripted.TYPE).join();
+    }
+
     @Test
     void aShardThatIsRestoredIntoALaterSetHasNoGapToItself() throws Exception {
         restartWithShards(true);
@@ -228,16 +235,32 @@ class EffectsInOperationsTest {
         long own = count("carts/1", "paid");
         assertThat(own).isPositive();
         var backup = backup();
-        restartWithShards(false);
-        client.delete("carts").join();
-        restartWithShards(true);
-        client.create("carts", Scripted.TYPE).join();
+        createShardsAgain();
 
         client.restore(backup.get().only("carts/1").replacing());
         propose("carts/1", payments);
 
         assertThat(client.gaps().join().gaps()).noneMatch(gap -> gap.recipient().equals("carts/1"));
         until("the next payments", () -> count("carts/1", "paid") == 2 * own);
+    }
+
+    @Test
+    void aClientThatAsksAgainReachesShardsThatAnotherHasCreatedAgain() throws Exception {
+        restartWithShards(true);
+        try (HostClient other = open(2, Hosts.PATIENCE)) {
+            var old = other.shards("carts", Scripted.TYPE);
+            old.all().forEach(shard -> shard.propose("plain").join());
+            createShardsAgain();
+
+            assertThat(old.of("a")
+                            .query("plain")
+                            .handle((count, failure) -> String.valueOf(failure))
+                            .join())
+                    .contains("ask for a new client");
+            assertThat(other.shards("carts", Scripted.TYPE).all())
+                    .map(shard -> shard.query("plain").join())
+                    .containsExactly(0L, 0L);
+        }
     }
 
     @Test

@@ -64,6 +64,10 @@ public final class GroupClients {
             return requests;
         }
 
+        public boolean isDeleted() {
+            return locator.isDeleted();
+        }
+
         public VersionGate gate() {
             return gate;
         }
