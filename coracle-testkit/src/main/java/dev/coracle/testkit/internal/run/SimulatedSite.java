@@ -245,6 +245,7 @@ final class SimulatedSite implements Site {
     public void wipe(int machine) {
         processes.kill(machine);
         processes.host(machine).replaceDisk();
+        processes.network().forgetFramesTo(address(machine));
     }
 
     @Override

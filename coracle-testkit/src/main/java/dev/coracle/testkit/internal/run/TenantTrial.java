@@ -360,6 +360,31 @@ final class TenantTrial {
         }
 
         Stream.of(HUB, COPY, FRAGILE).forEach(this::delete);
+        if (random.nextInt(3) == 0) {
+            replaceWhileCutOff("small");
+        }
+    }
+
+    /** A deletion first waits for the group's effects, and few random partitions last that long. */
+    private void replaceWhileCutOff(String name) {
+        processes.note("creating " + name + ": "
+                + outcome(call("create/2", client -> client.create(name, typeOf(name)))));
+        for (int host = 0; host < processes.hosts(); host++) {
+            RaftHost started = cluster.host(host);
+            if (started != null && started.replicas().containsKey(name)) {
+                Handle old = new Handle(processes.process(host), started.client(name, typeOf(name)), new HashSet<>());
+                processes.isolate(host);
+                processes.run(Duration.ofNanos(4 * Timing.ELECTION_NANOS));
+                processes.note("deleting it: " + outcome(call("delete/1", client -> client.delete(name))));
+                processes.note("creating it again: "
+                        + outcome(call("create/2", client -> client.create(name, typeOf(name)))));
+                put(old);
+                processes.run(Duration.ofNanos(4 * Timing.ELECTION_NANOS));
+                processes.mend();
+                break;
+            }
+        }
+        delete(name);
     }
 
     private void requireNoneReturned(Tenant.Answer answer) {

@@ -421,4 +421,9 @@ public final class SimulatedNetwork {
             SimulatedNetwork.this.note(value);
         }
     }
+
+    /** Replays no earlier frame to an address. A cluster that is founded again there could not tell them from its own. */
+    public void forgetFramesTo(String address) {
+        used.stream().filter(link -> link.to.equals(address)).forEach(link -> link.sent.clear());
+    }
 }
