@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.testsupport.Jvm;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,19 +68,12 @@ class FatalQueryTest {
     private RaftClient.Builder<Long, Long> clientOfNewCluster(int size) throws Exception {
         List<String> addresses = Cluster.freeAddresses(size);
         for (String address : addresses) {
-            processes.add(new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-Xmx96m",
-                            "-XX:+ExitOnOutOfMemoryError",
-                            "-XX:+UseSerialGC",
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Allocator.class.getName(),
-                            root.resolve("member" + processes.size()).toString(),
-                            address,
-                            String.join(",", addresses))
+            processes.add(new ProcessBuilder(Jvm.small("-Xmx96m", "-XX:+ExitOnOutOfMemoryError")
+                            .command(
+                                    Allocator.class,
+                                    root.resolve("member" + processes.size()).toString(),
+                                    address,
+                                    String.join(",", addresses)))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start());
         }

@@ -2,8 +2,8 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Jvm;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import java.util.stream.Stream;
@@ -66,12 +66,7 @@ class StopCallbacksTest {
 
     @Test
     void aProcessCleansUpAndNoCallbackWaitsForItself() throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Program.class.getName())
+        Process process = new ProcessBuilder(Jvm.with().command(Program.class))
                 .redirectErrorStream(true)
                 .start();
         try {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.coracle.etcd.internal.call.BytesMarshaller;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.testsupport.Jvm;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
@@ -443,7 +443,7 @@ class DeploymentTest {
             builder.environment().putAll(environment);
             String programs = root + ":" + System.getProperty("java.home") + "/bin:";
             builder.environment().merge("PATH", programs, (inherited, added) -> added + inherited);
-            String options = String.join(" ", ThisProgram.SMALL)
+            String options = String.join(" ", Jvm.small().options())
                     + " -Dsun.net.inetaddr.ttl=0 -Dsun.net.inetaddr.negative.ttl=0 -Djdk.net.hosts.file=";
             builder.environment().put("JAVA_TOOL_OPTIONS", options + root.resolve("hosts"));
             return builder.redirectErrorStream(true)
@@ -498,8 +498,8 @@ class DeploymentTest {
     private Path launcher() throws IOException {
         Path launcher = root.resolve("coracle");
         if (!Files.exists(launcher)) {
-            Path classPath =
-                    Files.writeString(root.resolve("jib-classpath-file"), System.getProperty("java.class.path"));
+            Path classPath = Files.writeString(
+                    root.resolve("jib-classpath-file"), Jvm.small().classPath());
             String script = Files.readString(DEPLOY.resolve("image/usr/local/bin/coracle"));
             Files.writeString(launcher, script.replace("/app/jib-classpath-file", classPath.toString()));
             assertThat(launcher.toFile().setExecutable(true)).isTrue();

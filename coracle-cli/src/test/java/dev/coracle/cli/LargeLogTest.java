@@ -3,6 +3,7 @@ package dev.coracle.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.coracle.testsupport.Jvm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -63,15 +64,11 @@ class LargeLogTest {
 
     /** Runs a program and returns what it prints, but of long lines only the beginning. */
     private List<String> run(Class<?> program, Object... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx64m",
-                "-XX:TieredStopAtLevel=1",
-                "-Dcoracle.large=" + Boolean.getBoolean("coracle.large"),
-                "-XX:+ExitOnOutOfMemoryError",
-                "-cp",
-                System.getProperty("java.class.path"),
-                program.getName()));
+        List<String> command = Jvm.with(
+                        "-Xmx64m",
+                        "-Dcoracle.large=" + Boolean.getBoolean("coracle.large"),
+                        "-XX:+ExitOnOutOfMemoryError")
+                .command(program);
         Arrays.stream(arguments).map(Object::toString).forEach(command::add);
         long begin = System.nanoTime();
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -3,8 +3,8 @@ package dev.coracle.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.TlsFiles;
-import dev.coracle.examples.ThisProgram;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +51,7 @@ class OperatingGuideTest {
 
     @BeforeEach
     void prepare() throws IOException {
-        String java = ThisProgram.command(ThisProgram.SMALL, Main.class.getName()).stream()
+        String java = Jvm.small().command(Main.class).stream()
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
         Path launcher = Files.writeString(folder.resolve("coracle"), "#!/bin/sh\nexec " + java + " \"$@\"\n");

@@ -2,6 +2,7 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Jvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutionException;
@@ -50,13 +51,7 @@ class OutOfMemoryTest {
     @ParameterizedTest
     @EnumSource
     void aProcessWithoutMemoryEndsAndSaysSo(Hearer hearer) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(
-                        System.getProperty("java.home") + "/bin/java",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Program.class.getName(),
-                        hearer.name())
+        Process process = new ProcessBuilder(Jvm.with().command(Program.class, hearer.name()))
                 .redirectErrorStream(true)
                 .start();
         try {

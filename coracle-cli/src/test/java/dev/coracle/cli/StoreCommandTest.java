@@ -7,6 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.etcd.internal.call.BytesMarshaller;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Jvm;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
@@ -113,18 +114,15 @@ class StoreCommandTest {
     @Test
     @Tag("long")
     void servesJavaEtcdAndMetricsUntilItIsTold() throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Main.class.getName(),
-                        "store",
-                        "--raft-addr=127.0.0.1:0",
-                        "--web-server=127.0.0.1:0",
-                        "--listen-client-urls=http://127.0.0.1:0",
-                        "--data-dir=" + folder.resolve("data"),
-                        "--exit-with-parent")
+        Process process = new ProcessBuilder(Jvm.with()
+                        .command(
+                                Main.class,
+                                "store",
+                                "--raft-addr=127.0.0.1:0",
+                                "--web-server=127.0.0.1:0",
+                                "--listen-client-urls=http://127.0.0.1:0",
+                                "--data-dir=" + folder.resolve("data"),
+                                "--exit-with-parent"))
                 .redirectError(folder.resolve("log").toFile())
                 .start();
         try (BufferedReader out = process.inputReader()) {

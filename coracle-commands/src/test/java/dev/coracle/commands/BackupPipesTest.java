@@ -8,6 +8,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
+import dev.coracle.testsupport.Jvm;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -218,16 +219,13 @@ class BackupPipesTest {
     void sigtermLeavesNoFile() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             silent.setSoTimeout(100_000);
-            Process job = new ProcessBuilder(
-                            System.getProperty("java.home") + "/bin/java",
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            BackupPipesTest.class.getName(),
-                            "backup",
-                            root + "/monday",
-                            "--timeout=100s",
-                            "--at=127.0.0.1:" + silent.getLocalPort())
+            Process job = new ProcessBuilder(Jvm.with()
+                            .command(
+                                    BackupPipesTest.class,
+                                    "backup",
+                                    root + "/monday",
+                                    "--timeout=100s",
+                                    "--at=127.0.0.1:" + silent.getLocalPort()))
                     .start();
             try {
                 Socket connection = silent.accept();

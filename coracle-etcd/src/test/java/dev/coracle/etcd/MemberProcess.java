@@ -1,5 +1,6 @@
 package dev.coracle.etcd;
 
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,19 +19,13 @@ record MemberProcess(String address, Process process) {
         List<MemberProcess> members = new ArrayList<>();
         for (String peer : peers) {
             String address = newAddress();
-            List<String> command = new ArrayList<>(List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx" + HEAP_MIB + "m",
-                    // Other collectors report less than the whole heap.
-                    "-XX:+UseG1GC",
-                    "-XX:+ExitOnOutOfMemoryError",
-                    "-XX:TieredStopAtLevel=1",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    MemberMain.class.getName(),
-                    folder.resolve("m" + members.size()).toString(),
-                    "http://" + address,
-                    peer));
+            // Other collectors report less than the whole heap.
+            List<String> command = Jvm.with("-Xmx" + HEAP_MIB + "m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError")
+                    .command(
+                            MemberMain.class,
+                            folder.resolve("m" + members.size()).toString(),
+                            "http://" + address,
+                            peer);
             command.addAll(peers);
             Process process = new ProcessBuilder(command)
                     .redirectErrorStream(true)

@@ -18,6 +18,7 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Released;
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -185,7 +186,7 @@ class EffectsInProcessesTest {
     }
 
     private void startPublishing(String address) throws IOException {
-        List<String> command = new ArrayList<>(ThisProgram.command(ThisProgram.SMALL, Publishing.class.getName()));
+        List<String> command = Jvm.small().command(Publishing.class);
         command.add(1, "-Djava.io.tmpdir=" + folder);
         command.addAll(List.of(argumentsOf(address)));
         processes.put(

@@ -12,6 +12,7 @@ import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.wal.FileSnapshotStore;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -91,17 +92,8 @@ class KilledTest {
     /** Starts a victim, by way of another command if there is one, that ends by itself at an index. */
     private Process start(List<String> by, long end) throws IOException {
         List<String> command = new ArrayList<>(by);
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        if (Runtime.version().feature() >= 24) {
-            command.add("--enable-native-access=ALL-UNNAMED");
-        }
-        command.addAll(List.of(
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Victim.class.getName(),
-                root.toString(),
-                String.valueOf(end)));
+        command.addAll(Jvm.with("--enable-native-access=ALL-UNNAMED")
+                .command(Victim.class, root.toString(), String.valueOf(end)));
         return new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

@@ -2,7 +2,7 @@ package dev.coracle.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.server.testing.Jvm;
+import dev.coracle.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -241,7 +241,7 @@ class MemstoreCommandTest {
     }
 
     private static List<String> command(String... arguments) {
-        List<String> command = Jvm.command(MemstoreMain.class);
+        List<String> command = Jvm.small().command(MemstoreMain.class);
         command.addAll(List.of(arguments));
         return command;
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
-import dev.coracle.server.testing.Jvm;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
@@ -15,6 +14,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.Watch;
+import dev.coracle.testsupport.Jvm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +63,7 @@ class ReleasedStoreTest {
     @MethodSource("versions")
     void aStoreGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> expected = Released.unpack(version, "store", folder);
-        List<String> command = Jvm.command(Main.class);
+        List<String> command = Jvm.small().command(Main.class);
         command.addAll(List.of("--config", "s1.toml"));
         Process first = new ProcessBuilder(command)
                 .directory(folder.toFile())

@@ -1,9 +1,7 @@
 package dev.coracle.store;
 
+import dev.coracle.testsupport.Jvm;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 
 /** Starts a class of the tests in a virtual machine of its own. */
 public final class JavaProcess {
@@ -11,12 +9,8 @@ public final class JavaProcess {
 
     /** @param options separated by spaces */
     public static Process start(String options, Class<?> main, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of(options.split(" ")));
-        command.addAll(
-                List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), main.getName()));
-        command.addAll(List.of(arguments));
-        return new ProcessBuilder(command).redirectErrorStream(true).start();
+        return new ProcessBuilder(Jvm.with(options.split(" ")).command(main, arguments))
+                .redirectErrorStream(true)
+                .start();
     }
 }

@@ -3,6 +3,7 @@ package dev.coracle.cli.manual;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.coracle.examples.ThisProgram;
+import dev.coracle.testsupport.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,8 +44,9 @@ final class Program implements AutoCloseable {
     }
 
     Run start(String argument) throws IOException {
-        String classPath = folder + File.pathSeparator + System.getProperty("java.class.path");
-        List<String> command = ThisProgram.command(ThisProgram.SMALL, classPath, mainClass);
+        Jvm jvm = Jvm.small();
+        List<String> command =
+                ThisProgram.command(jvm.options(), jvm.classPath() + File.pathSeparator + folder, mainClass);
         command.add(argument);
         Path output = folder.resolve(runs.size() + ".out");
         Process process = new ProcessBuilder(command)

@@ -3,7 +3,7 @@ package dev.coracle.examples.memstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.StateMachine.PinnedState;
-import dev.coracle.server.testing.Jvm;
+import dev.coracle.testsupport.Jvm;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -86,7 +86,7 @@ class MemstoreExampleTest {
     }
 
     private Node start(Path directory, String... peer) throws IOException {
-        List<String> command = Jvm.command(Main.class);
+        List<String> command = Jvm.small().command(Main.class);
         command.addAll(List.of("127.0.0.1:0", "0", directory.toString()));
         command.addAll(List.of(peer));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -10,6 +10,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalContents;
@@ -90,17 +91,8 @@ final class Member {
         if (program == Kind.GO) {
             command.add(GoProgram.binary().toString());
         } else {
-            command.addAll(List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx256m",
-                    "-XX:TieredStopAtLevel=1",
-                    "-XX:+UseSerialGC",
-                    "-Dlogback.configurationFile=raftexample-member.xml",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    Raftexample.class.getName(),
-                    "--timeout",
-                    "PT20S"));
+            command.addAll(Jvm.small("-Dlogback.configurationFile=raftexample-member.xml")
+                    .command(Raftexample.class, "--timeout", "PT20S"));
         }
         command.addAll(List.of("--id", "" + id, "--cluster", String.join(",", clusterUrls), "--port", "" + apiPort));
         if (join) {

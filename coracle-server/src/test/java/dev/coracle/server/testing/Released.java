@@ -1,6 +1,7 @@
 package dev.coracle.server.testing;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.coracle.testsupport.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,14 +109,11 @@ public final class Released {
         String classPath;
         try (Stream<Path> jars = Files.list(version)) {
             // The released classes come first and hide those of today; behind them are the libraries.
-            classPath = Stream.concat(
-                            jars.map(Path::toString).filter(name -> name.endsWith(".jar")),
-                            Stream.of(System.getProperty("java.class.path")))
+            classPath = jars.map(Path::toString)
+                    .filter(name -> name.endsWith(".jar"))
                     .collect(Collectors.joining(File.pathSeparator));
         }
-        List<String> command = Jvm.command(classPath, main);
-        command.addAll(List.of(arguments));
-        return new ProcessBuilder(command)
+        return new ProcessBuilder(Jvm.small().classesFirst(classPath).command(main, arguments))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }

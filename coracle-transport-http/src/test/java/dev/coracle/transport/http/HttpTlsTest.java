@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Message;
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Keytool;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -212,13 +213,7 @@ class HttpTlsTest {
         Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost shop_store_3 shop_store_4\n");
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Djdk.net.hosts.file=" + hosts,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        HttpTlsTest.class.getName(),
-                        directory.toString())
+                        Jvm.with("-Djdk.net.hosts.file=" + hosts).command(HttpTlsTest.class, directory.toString()))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();

@@ -2,6 +2,7 @@ package dev.coracle.server.internal.memstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,15 +44,8 @@ final class RaftifyNode implements AutoCloseable {
 
     /** Starts one of ours. */
     static RaftifyNode startOurs(Path folder, String address, String... arguments) throws IOException {
-        List<String> command = List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Dlogback.configurationFile=memstore-member.xml",
-                "-cp",
-                System.getProperty("java.class.path"),
-                LedMemstore.class.getName());
+        List<String> command =
+                Jvm.small("-Dlogback.configurationFile=memstore-member.xml").command(LedMemstore.class);
         return start(command, false, folder, address, arguments);
     }
 

@@ -9,8 +9,8 @@ import dev.coracle.Raft;
 import dev.coracle.SessionId;
 import dev.coracle.StoppedMember;
 import dev.coracle.server.MemstoreMain;
-import dev.coracle.server.testing.Jvm;
 import dev.coracle.server.testing.Released;
+import dev.coracle.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -207,7 +207,7 @@ class ReleasedMemstoreTest {
     }
 
     private Process start(Path folder, int member, String address) throws IOException {
-        List<String> command = Jvm.command(MemstoreMain.class);
+        List<String> command = Jvm.small().command(MemstoreMain.class);
         command.addAll(List.of("--raft-addr", address, "--web-server", "127.0.0.1:0", "--data-dir", "m" + member));
         command.addAll(List.of("--config", "config.toml", "--cluster-config", "cluster.toml"));
         Process process = new ProcessBuilder(command)

@@ -14,11 +14,11 @@ import dev.coracle.server.MemstoreMain;
 import dev.coracle.server.StoreMain;
 import dev.coracle.server.internal.memstore.HashStore;
 import dev.coracle.server.internal.memstore.MapCommand;
-import dev.coracle.server.testing.Jvm;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
+import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -190,7 +190,7 @@ class StatusPageBrowserTest {
 
     /** Node 1 serves the page. It has a process of its own, so that it can be frozen. */
     private Process startFirst(Class<?> program) throws Exception {
-        List<String> command = Jvm.command(program);
+        List<String> command = Jvm.small().command(program);
         command.addAll(List.of("--web-server", addresses.get(0), "--raft-addr", addresses.get(1)));
         command.addAll(List.of(
                 "--cluster-name", CLUSTER, "--data-dir", folder.resolve("1").toString()));
