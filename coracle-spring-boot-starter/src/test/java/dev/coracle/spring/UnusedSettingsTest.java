@@ -142,13 +142,14 @@ class UnusedSettingsTest {
         shape.application().run(context -> {
             assertThat(warnings.lines).noneMatch(line -> line.contains("no effect") || line.contains("does not use"));
             var beans = context.getBeanFactory();
+            String defaults = settingsOf(shape, new MockEnvironment());
             for (String value : values) {
                 MockEnvironment given = new MockEnvironment();
                 TestPropertyValues.of("coracle." + value).applyTo(given);
                 if (new UnusedProperties(StartedParts.of(beans), beans, given)
                                 .warnings()
                                 .isEmpty()
-                        && settingsOf(shape, given).equals(settingsOf(shape, new MockEnvironment()))) {
+                        && settingsOf(shape, given).equals(defaults)) {
                     shape.application()
                             .withPropertyValues("coracle." + value)
                             .run(other -> assertThat(other).as(value).hasFailed());
