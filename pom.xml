@@ -403,7 +403,7 @@
     </profile>
 
     <!--
-      The long tests that only compute: `mvn -Pbackground verify -pl coracle-testkit -am`. Each planted bug loads the
+      The long tests that only compute: `mvn -Pbackground verify`. Each planted bug loads the
       project's classes anew and runs them for seconds, so the optimizing compiler would double the processor time. The other
       tests have verified those classes.
     -->

@@ -63,14 +63,14 @@ find_tools() {
 }
 
 # Builds the Go and the Rust members into the caches that their tests use. Fails if one whose tools are there cannot be built.
-# The builds take only the processor time that the steps before the long tests leave.
+# The builds yield to the tests, but not to the other jobs, since the long tests wait for them.
 build_peers() {
     find_tools
     if has_go; then
-        GO111MODULE=off GOPATH=/usr/share/gocode nice -n 19 /usr/lib/go-1.19/bin/go build -o /dev/null \
+        GO111MODULE=off GOPATH=/usr/share/gocode nice -n 10 /usr/lib/go-1.19/bin/go build -o /dev/null \
             go.etcd.io/etcd/contrib/raftexample || return 1
     fi
     if has protoc cargo; then
-        (cd coracle-server/src/test/rust/raftify-memstore && PATH=$PATH:~/.cargo/bin timeout 2400 nice -n 19 cargo build --quiet --locked)
+        (cd coracle-server/src/test/rust/raftify-memstore && PATH=$PATH:~/.cargo/bin timeout 2400 nice -n 10 cargo build --quiet --locked)
     fi
 }

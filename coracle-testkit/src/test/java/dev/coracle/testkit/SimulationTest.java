@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 @Tag("jdk")
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
-    private static final boolean COMPARES = System.getProperty("coracle.hashes.compare") != null;
+    private static final boolean COMPARES =
+            System.getProperty("coracle.hashes.compare") != null || System.getProperty("coracle.hashes.write") != null;
 
     /** {@link SimulationLongTest} runs these and many more, and checks that every fault occurs. */
     private static final int SEEDS = Integer.getInteger("coracle.seeds", SeedRange.FULL || COMPARES ? 10 : 3);

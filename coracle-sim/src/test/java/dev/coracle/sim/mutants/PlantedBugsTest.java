@@ -35,8 +35,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 @Tag("background")
 class PlantedBugsTest {
-    /** A bug that makes a finder run for ever fails after this long; its thread is lost. */
-    private static final long LIMIT_MINUTES = 15;
+    /** A bug that makes a finder run for ever fails after this long; its thread is lost. At the lowest priority, a sound run can take many minutes. */
+    private static final long LIMIT_MINUTES = 45;
 
     private static final KnownFinds KNOWN = new KnownFinds("sim");
     private static final Map<Mutant, Future<Map<String, String>>> HUNTS = new LinkedHashMap<>();

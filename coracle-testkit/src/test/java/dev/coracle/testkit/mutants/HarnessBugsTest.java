@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 class HarnessBugsTest {
     private static final int CONTROL_SEEDS = 3;
 
-    /** A bug that makes a run endless fails the test after this time. The run's thread is abandoned. */
-    private static final long LIMIT_MINUTES = 15;
+    /** A bug that makes a run endless fails the test after this time. The run's thread is abandoned. At the lowest priority, a sound run can take many minutes. */
+    private static final long LIMIT_MINUTES = 45;
 
     /** Whether to hunt the bugs that no seed has found so far, instead of the usual ones. */
     private static final boolean ELUSIVE = Boolean.getBoolean("coracle.harness.elusive");

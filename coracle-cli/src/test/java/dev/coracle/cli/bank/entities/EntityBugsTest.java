@@ -134,6 +134,7 @@ class EntityBugsTest {
 
     @TestFactory
     @Tag("long")
+    @Tag("background")
     Stream<DynamicTest> isFoundByItsPromise() {
         KnownFinds known = new KnownFinds("cli");
         return BUGS.stream()

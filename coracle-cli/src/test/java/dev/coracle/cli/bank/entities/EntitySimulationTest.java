@@ -25,6 +25,9 @@ import org.junit.jupiter.api.Test;
 class EntitySimulationTest {
     private static final int MAX_SEEDS = 100;
 
+    /** Few seeds send a message to deleted shards. The search for one begins where it last succeeded. */
+    private static final long SEED_WITH_DELETED_SHARDS = 697;
+
     private static SeedReport run(long seed, Set<String> seen) {
         System.out.println("EntitySimulationTest: seed " + seed);
         return EntitySeeds.run(seed, seen);
@@ -60,6 +63,7 @@ class EntitySimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("background")
     void aSeedRepeatsItsRun() {
         assertThat(run(2, new HashSet<>())).isEqualTo(run(2, new HashSet<>()));
     }
@@ -67,6 +71,7 @@ class EntitySimulationTest {
     /** {@code RealBankTest} has the operations that these seeds miss. */
     @Test
     @Tag("long")
+    @Tag("background")
     void thePromisesHoldInEachCase() {
         List<String> expected = List.of(
                 "CALL",
@@ -88,14 +93,14 @@ class EntitySimulationTest {
                 "OVERLOADED RETRY",
                 "DEPLOY");
         Set<String> seen = new TreeSet<>();
-        runUntil(List.of(Refusal.SHARDS_DELETED), Operation.DELETE, seen);
+        runUntil(List.of(Refusal.SHARDS_DELETED), Operation.DELETE, SEED_WITH_DELETED_SHARDS, seen);
         Stream.of(Operation.SKIP_ENTRY, Operation.RECOVER, Operation.RESTORE_GROUP, Operation.RESTORE_COPY)
-                .forEach(operation -> runUntil(List.of(operation.name()), operation, seen));
-        runUntil(expected, Operation.DEPLOY, seen);
+                .forEach(operation -> runUntil(List.of(operation.name()), operation, 1, seen));
+        runUntil(expected, Operation.DEPLOY, 1, seen);
     }
 
-    private static void runUntil(List<String> expected, Operation operation, Set<String> seen) {
-        long seed = 0;
+    private static void runUntil(List<String> expected, Operation operation, long firstSeed, Set<String> seen) {
+        long seed = firstSeed - 1;
         for (int runs = 0; runs < MAX_SEEDS && !seen.containsAll(expected); runs++) {
             seed = EntitySeeds.seedWith(operation, seed + 1);
             var unused = run(seed, seen);
