@@ -61,7 +61,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     /**
      * Creates a stream, which connects in {@link #begin}.
      *
-     * @param onCallEnded runs once for each {@link #call}, also for one that is not accepted
+     * @param onCallEnded runs once for each {@link #call} that is accepted
      */
     OutgoingCallStream(
             NetworkThreads threads,
@@ -108,11 +108,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
      */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout, boolean inBundle) {
-        CompletableFuture<byte[]> reply = calls.add(request, timeout.toNanos(), inBundle);
-        if (reply == null) {
-            onCallEnded.run();
-        }
-        return reply;
+        return calls.add(request, timeout.toNanos(), inBundle);
     }
 
     @Override

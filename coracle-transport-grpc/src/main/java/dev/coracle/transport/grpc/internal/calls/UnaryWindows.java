@@ -1,0 +1,356 @@
+package dev.coracle.transport.grpc.internal.calls;
+
+import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the unary calls to each address that the node may not have read yet. Further requests wait here, and leave in frames if a
+ * connection for those has opened meanwhile. Thread-safe; no request is sent or completed under the lock.
+ *
+ * <p>A unary call costs the node's network thread many times as much as a request in a frame. Without this limit, a busy client
+ * that has just lost its connection with frames would keep the node from serving anybody else.
+ *
+ * <p>A reply confirms that the node has read all earlier calls too. Since requests such as polls may get no reply for long, a
+ * probe is sent behind them when others have to wait. The number of open calls is therefore not limited.
+ */
+final class UnaryWindows {
+    static final int MAX_UNCONFIRMED = 512;
+
+    /**
+     * The two ways in which a request can leave. Both get its whole timeout, and a request that has waited is cancelled at its
+     * deadline. A connection would take itself for dead if only a moment were left and no reply came.
+     */
+    interface Request {
+        /** Returns null, and sends nothing, if the request cannot travel in a frame now. */
+        @Nullable
+        CompletableFuture<byte[]> maybeSendInFrame();
+
+        CompletableFuture<byte[]> sendUnary();
+    }
+
+    /** Runs a task after a delay, or earlier if the transport closes. */
+    interface Deadlines {
+        Future<?> schedule(long delayNanos, Runnable task);
+    }
+
+    private final Deadlines deadlines;
+    private final Executor control;
+    private final Executor replies;
+    private final Function<String, CompletableFuture<?>> probe;
+    private final Runnable onUnsent;
+
+    /** Has only the addresses with work in progress. It is also the lock of all windows. */
+    private final Map<String, Window> windows = new HashMap<>();
+
+    /**
+     * @param control sends the requests that have waited, and must not be blocked
+     * @param replies may be blocked by the callbacks of replies
+     * @param probe makes a call to an address that the node ends at once
+     * @param onUnsent runs for each request that ends while it waits
+     */
+    UnaryWindows(
+            Deadlines deadlines,
+            Executor control,
+            Executor replies,
+            Function<String, CompletableFuture<?>> probe,
+            Runnable onUnsent) {
+        this.deadlines = deadlines;
+        this.control = control;
+        this.replies = replies;
+        this.probe = probe;
+        this.onUnsent = onUnsent;
+    }
+
+    /** Sends a request now or later. The caller must limit the number of requests. The future may be cancelled. */
+    CompletableFuture<byte[]> call(String address, Duration timeout, Request request) {
+        Window window;
+        WaitingCall waiting = null;
+        long number = 0;
+        synchronized (windows) {
+            window = windows.computeIfAbsent(address, Window::new);
+            if (window.hasRoom() && window.queue.isEmpty() && !window.sending) {
+                number = window.countCall();
+            } else {
+                waiting = new WaitingCall(window, request, timeout.toNanos());
+                window.queue.add(waiting);
+            }
+        }
+        if (waiting == null) {
+            return window.sendUnary(number, request);
+        }
+        window.resume();
+        return waiting;
+    }
+
+    /** Gives later requests a new window, since they use a new connection. */
+    void forget(String address) {
+        synchronized (windows) {
+            windows.remove(address);
+        }
+    }
+
+    private static boolean isGivenUp(@Nullable Throwable failure) {
+        return failure instanceof CancellationException
+                || (failure instanceof CallException call && call.kind() == CallException.Kind.DEADLINE);
+    }
+
+    /** The calls to one address. */
+    private final class Window {
+        private final String address;
+
+        /** Oldest first. Whoever removes a request sends it or ends it. */
+        private final Set<WaitingCall> queue = new LinkedHashSet<>();
+
+        /** The number of the latest call. Invariant: it is at most {@link #MAX_UNCONFIRMED} above {@link #confirmed}. */
+        private long started;
+
+        /** The node has read the calls up to this number, or their connection has ended. */
+        private long confirmed;
+
+        /** The calls that were started and have not ended. */
+        private int open;
+
+        /** Whether a thread works on the queue. No other one starts a call meanwhile. */
+        private boolean sending;
+
+        private boolean probing;
+
+        Window(String address) {
+            this.address = address;
+        }
+
+        private boolean hasRoom() {
+            return started - confirmed < MAX_UNCONFIRMED;
+        }
+
+        long countCall() {
+            synchronized (windows) {
+                if (!hasRoom()) {
+                    throw new IllegalStateException("the window of calls to " + address + " is full");
+                }
+                open++;
+                return ++started;
+            }
+        }
+
+        CompletableFuture<byte[]> sendUnary(long number, Request request) {
+            CompletableFuture<byte[]> reply;
+            try {
+                reply = request.sendUnary();
+            } catch (RuntimeException | Error e) {
+                onCallEnded(0, e);
+                throw e;
+            }
+            // The node still has to read a call that this side has given up.
+            CompletableFuture<?> unused =
+                    reply.whenComplete((bytes, failure) -> onCallEnded(isGivenUp(failure) ? 0 : number, failure));
+            return reply;
+        }
+
+        private void onCallEnded(long confirms, @Nullable Throwable failure) {
+            maybeFailQueue(failure);
+            synchronized (windows) {
+                open--;
+                confirmed = Math.max(confirmed, confirms);
+            }
+            resume();
+        }
+
+        /** If a connection could not be made, all callers learn it at once, and can try another node. */
+        private void maybeFailQueue(@Nullable Throwable failure) {
+            if (failure instanceof CallException cause
+                    && !cause.mayHaveArrived()
+                    && (cause.kind() == CallException.Kind.UNREACHABLE
+                            || cause.kind() == CallException.Kind.UNTRUSTED)) {
+                List<WaitingCall> unsent;
+                synchronized (windows) {
+                    unsent = List.copyOf(queue);
+                    queue.clear();
+                }
+                for (WaitingCall call : unsent) {
+                    onUnsent.run();
+                    call.fail(cause);
+                }
+            }
+        }
+
+        /** Follows each change: sends what may leave now, or drops this window if it is unused. */
+        void resume() {
+            synchronized (windows) {
+                if (sending || (probing && !hasRoom())) {
+                    return;
+                }
+                if (queue.isEmpty()) {
+                    if (open == 0) {
+                        windows.remove(address, this);
+                    }
+                    return;
+                }
+                sending = true;
+            }
+            try {
+                control.execute(this::sendQueue);
+            } catch (OutOfMemoryError noThread) {
+                // The next change tries again, at the latest the deadline of a request.
+                endSending();
+            }
+        }
+
+        private void sendQueue() {
+            try {
+                for (WaitingCall next = maybeTake(); next != null; next = maybeTake()) {
+                    next.send();
+                }
+                maybeProbe();
+            } finally {
+                endSending();
+            }
+            resume();
+        }
+
+        private void endSending() {
+            synchronized (windows) {
+                sending = false;
+            }
+        }
+
+        private @Nullable WaitingCall maybeTake() {
+            synchronized (windows) {
+                if (queue.isEmpty() || !hasRoom()) {
+                    return null;
+                }
+                WaitingCall oldest = queue.iterator().next();
+                queue.remove(oldest);
+                return oldest;
+            }
+        }
+
+        private void maybeProbe() {
+            long earlierCalls;
+            synchronized (windows) {
+                if (probing || queue.isEmpty()) {
+                    return;
+                }
+                earlierCalls = started;
+            }
+            CompletableFuture<?> reply = probe.apply(address);
+            synchronized (windows) {
+                probing = true;
+            }
+            // Even the probe's timeout opens the window, so that a very slow connection still carries requests.
+            CompletableFuture<?> unused = reply.whenComplete((bytes, failure) -> {
+                maybeFailQueue(failure);
+                synchronized (windows) {
+                    probing = false;
+                    confirmed = Math.max(confirmed, earlierCalls);
+                }
+                resume();
+            });
+        }
+
+        boolean maybeWithdraw(WaitingCall call) {
+            synchronized (windows) {
+                if (!queue.remove(call)) {
+                    return false;
+                }
+            }
+            onUnsent.run();
+            resume();
+            return true;
+        }
+    }
+
+    /** A request that has found its window full, and the future of its reply. */
+    private final class WaitingCall extends CompletableFuture<byte[]> {
+        private final Window window;
+        private final Request request;
+
+        private final Future<?> timer;
+
+        /** The outcome on the connection; null until the request has been passed to one. */
+        private volatile @Nullable CompletableFuture<byte[]> sent;
+
+        /** Whether {@link #send} has returned. Until then a reply may be delivered on its thread, which must not block. */
+        private volatile boolean handedOver;
+
+        /** Written before {@link #sent} is read, and read after that is written, so that one of the two threads cancels. */
+        private volatile boolean givenUp;
+
+        WaitingCall(Window window, Request request, long timeoutNanos) {
+            this.window = window;
+            this.request = request;
+
+            timer = deadlines.schedule(timeoutNanos, this::expire);
+        }
+
+        void send() {
+            CompletableFuture<byte[]> framed = request.maybeSendInFrame();
+            CompletableFuture<byte[]> reply = framed != null ? framed : window.sendUnary(window.countCall(), request);
+            sent = reply;
+            if (givenUp) {
+                reply.cancel(false);
+            }
+            CompletableFuture<?> unused = reply.whenComplete(this::onOutcome);
+            handedOver = true;
+        }
+
+        private void onOutcome(byte[] bytes, @Nullable Throwable failure) {
+            if (givenUp) {
+                return;
+            }
+            if (failure != null) {
+                fail(failure);
+            } else if (handedOver) {
+                deliver(bytes);
+            } else {
+                replies.execute(() -> deliver(bytes));
+            }
+        }
+
+        private void deliver(byte[] bytes) {
+            timer.cancel(false);
+            complete(bytes);
+        }
+
+        void fail(Throwable failure) {
+            timer.cancel(false);
+            completeExceptionally(failure);
+        }
+
+        private void expire() {
+            boolean mayHaveArrived = giveUp();
+            completeExceptionally(
+                    Statuses.toException(Status.DEADLINE_EXCEEDED, false, mayHaveArrived, window.address));
+        }
+
+        @Override
+        public boolean cancel(boolean mayInterruptIfRunning) {
+            boolean unused = giveUp();
+            timer.cancel(false);
+            return super.cancel(mayInterruptIfRunning);
+        }
+
+        /** Takes the request from the queue or from its connection. Returns whether it may have been sent. */
+        private boolean giveUp() {
+            givenUp = true;
+            CompletableFuture<byte[]> reply = sent;
+            if (reply != null) {
+                reply.cancel(false);
+            }
+            return !window.maybeWithdraw(this);
+        }
+    }
+}

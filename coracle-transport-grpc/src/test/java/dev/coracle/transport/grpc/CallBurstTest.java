@@ -1,0 +1,89 @@
+package dev.coracle.transport.grpc;
+
+import static dev.coracle.transport.grpc.CallTest.assertFails;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.contracts.MemorySnapshotStore;
+import dev.coracle.contracts.RecordingInbound;
+import io.grpc.InsecureChannelCredentials;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A client makes more calls at once than gRPC may carry unconfirmed, before it has a connection with frames. */
+@Timeout(120)
+class CallBurstTest {
+    private static final Duration LONG = Duration.ofSeconds(100);
+    private static final int CALLS = 1_100;
+
+    private final BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
+
+    private GrpcTransport node() throws IOException {
+        return GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
+                .maxCalls(2 * CALLS)
+                .callHandler((from, kind, request, responder) -> answers.add(() -> responder.answer(request)))
+                .build());
+    }
+
+    private static GrpcClient client() {
+        return GrpcClient.open(GrpcTransportTest.CLUSTER, "", InsecureChannelCredentials.create(), CALLS);
+    }
+
+    private static List<CompletableFuture<byte[]>> burst(GrpcClient client, String address, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> client.call(address, 0, new byte[i], LONG))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void allArriveBeforeAnyIsAnswered(boolean onlyGrpc) throws Exception {
+        try (GrpcTransport node = node();
+                BreakableLine line = new BreakableLine(node.boundAddress(), Long.MAX_VALUE, onlyGrpc);
+                GrpcClient client = client()) {
+            var calls = burst(client, line.address(), CALLS);
+            assertFails(client.call(line.address(), 0, new byte[0], LONG), CallException.Kind.OVERLOADED, "pending");
+            List<Runnable> arrived = new ArrayList<>();
+            while (arrived.size() < CALLS) {
+                arrived.add(RecordingInbound.next(answers));
+            }
+            arrived.forEach(Runnable::run);
+
+            for (int i = 0; i < CALLS; i++) {
+                assertThat(calls.get(i).get()).hasSize(i);
+            }
+            assertThat(answers).isEmpty();
+        }
+    }
+
+    @Test
+    void aSilentNodeIsNotSentMoreAndClosingEndsTheRest() throws Exception {
+        try (GrpcTransport node = node();
+                BreakableLine line = new BreakableLine(node.boundAddress(), Long.MAX_VALUE, true)) {
+            List<CompletableFuture<byte[]>> calls;
+            try (GrpcClient client = client()) {
+                var unused = burst(client, line.address(), 1);
+                RecordingInbound.next(answers);
+                line.forget();
+                calls = burst(client, line.address(), CALLS - 2);
+
+                assertFails(
+                                client.call(line.address(), 0, new byte[0], Duration.ofMillis(500)),
+                                CallException.Kind.DEADLINE,
+                                "no answer in time")
+                        .returns(false, CallException::mayHaveArrived);
+            }
+            calls.forEach(call -> assertThat(call).failsWithin(LONG).withThrowableOfType(ExecutionException.class));
+        }
+    }
+}
