@@ -4,10 +4,11 @@ import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnaryWindows {
     static final int MAX_UNCONFIRMED = 512;
+
+    private static final int MAX_ADDRESSES = 256;
 
     /**
      * The two ways in which a request can leave. Both get its whole timeout, and a request that has waited is cancelled at its
@@ -52,8 +55,8 @@ final class UnaryWindows {
     private final Function<String, CompletableFuture<?>> probe;
     private final Runnable onUnsent;
 
-    /** Has only the addresses with work in progress. It is also the lock of all windows. */
-    private final Map<String, Window> windows = new HashMap<>();
+    /** The windows that take new requests, the least recently used first. It is also the lock of all windows. */
+    private final Map<String, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
      * @param control sends the requests that have waited, and must not be blocked
@@ -81,6 +84,9 @@ final class UnaryWindows {
         long number = 0;
         synchronized (windows) {
             window = windows.computeIfAbsent(address, Window::new);
+            if (windows.size() > MAX_ADDRESSES) {
+                windows.remove(windows.keySet().iterator().next());
+            }
             if (window.hasRoom() && window.queue.isEmpty() && !window.sending) {
                 number = window.countCall();
             } else {
@@ -120,8 +126,8 @@ final class UnaryWindows {
         /** The node has read the calls up to this number, or their connection has ended. */
         private long confirmed;
 
-        /** The calls that were started and have not ended. */
-        private int open;
+        /** Whether a connection could not be made. The window then takes and sends no more requests. */
+        private boolean failed;
 
         /** Whether a thread works on the queue. No other one starts a call meanwhile. */
         private boolean sending;
@@ -136,12 +142,15 @@ final class UnaryWindows {
             return started - confirmed < MAX_UNCONFIRMED;
         }
 
+        private boolean hasWork() {
+            return !failed && !queue.isEmpty();
+        }
+
         long countCall() {
             synchronized (windows) {
                 if (!hasRoom()) {
                     throw new IllegalStateException("the window of calls to " + address + " is full");
                 }
-                open++;
                 return ++started;
             }
         }
@@ -150,8 +159,9 @@ final class UnaryWindows {
             CompletableFuture<byte[]> reply;
             try {
                 reply = request.sendUnary();
-            } catch (RuntimeException | Error e) {
-                onCallEnded(0, e);
+            } catch (IllegalArgumentException e) {
+                // Every caller must learn at once that the address is malformed, so its window must never fill.
+                forget(address);
                 throw e;
             }
             // The node still has to read a call that this side has given up.
@@ -163,7 +173,6 @@ final class UnaryWindows {
         private void onCallEnded(long confirms, @Nullable Throwable failure) {
             maybeFailQueue(failure);
             synchronized (windows) {
-                open--;
                 confirmed = Math.max(confirmed, confirms);
             }
             resume();
@@ -177,26 +186,25 @@ final class UnaryWindows {
                             || cause.kind() == CallException.Kind.UNTRUSTED)) {
                 List<WaitingCall> unsent;
                 synchronized (windows) {
-                    unsent = List.copyOf(queue);
-                    queue.clear();
+                    unsent = failed ? List.of() : List.copyOf(queue);
+                    failed = true;
+                    // The other calls of that connection will fail too, which says nothing about later requests.
+                    windows.remove(address, this);
                 }
                 for (WaitingCall call : unsent) {
-                    onUnsent.run();
-                    call.fail(cause);
+                    control.execute(() -> {
+                        if (maybeWithdraw(call)) {
+                            call.fail(cause);
+                        }
+                    });
                 }
             }
         }
 
-        /** Follows each change: sends what may leave now, or drops this window if it is unused. */
+        /** Follows each change: sends what may leave now, or a probe. */
         void resume() {
             synchronized (windows) {
-                if (sending || (probing && !hasRoom())) {
-                    return;
-                }
-                if (queue.isEmpty()) {
-                    if (open == 0) {
-                        windows.remove(address, this);
-                    }
+                if (sending || !hasWork() || (probing && !hasRoom())) {
                     return;
                 }
                 sending = true;
@@ -229,7 +237,7 @@ final class UnaryWindows {
 
         private @Nullable WaitingCall maybeTake() {
             synchronized (windows) {
-                if (queue.isEmpty() || !hasRoom()) {
+                if (!hasWork() || !hasRoom()) {
                     return null;
                 }
                 WaitingCall oldest = queue.iterator().next();
@@ -241,7 +249,7 @@ final class UnaryWindows {
         private void maybeProbe() {
             long earlierCalls;
             synchronized (windows) {
-                if (probing || queue.isEmpty()) {
+                if (probing || !hasWork()) {
                     return;
                 }
                 earlierCalls = started;
@@ -252,10 +260,9 @@ final class UnaryWindows {
             }
             // Even the probe's timeout opens the window, so that a very slow connection still carries requests.
             CompletableFuture<?> unused = reply.whenComplete((bytes, failure) -> {
-                maybeFailQueue(failure);
+                onCallEnded(earlierCalls, failure);
                 synchronized (windows) {
                     probing = false;
-                    confirmed = Math.max(confirmed, earlierCalls);
                 }
                 resume();
             });
@@ -267,6 +274,7 @@ final class UnaryWindows {
                     return false;
                 }
             }
+            call.unsent = null;
             onUnsent.run();
             resume();
             return true;
@@ -276,9 +284,10 @@ final class UnaryWindows {
     /** A request that has found its window full, and the future of its reply. */
     private final class WaitingCall extends CompletableFuture<byte[]> {
         private final Window window;
-        private final Request request;
-
         private final Future<?> timer;
+
+        /** Cleared by whoever removes this from the queue, so that a caller's future does not keep the payload. */
+        private @Nullable Request unsent;
 
         /** The outcome on the connection; null until the request has been passed to one. */
         private volatile @Nullable CompletableFuture<byte[]> sent;
@@ -291,12 +300,13 @@ final class UnaryWindows {
 
         WaitingCall(Window window, Request request, long timeoutNanos) {
             this.window = window;
-            this.request = request;
-
+            unsent = request;
             timer = deadlines.schedule(timeoutNanos, this::expire);
         }
 
         void send() {
+            Request request = Objects.requireNonNull(unsent);
+            unsent = null;
             CompletableFuture<byte[]> framed = request.maybeSendInFrame();
             CompletableFuture<byte[]> reply = framed != null ? framed : window.sendUnary(window.countCall(), request);
             sent = reply;

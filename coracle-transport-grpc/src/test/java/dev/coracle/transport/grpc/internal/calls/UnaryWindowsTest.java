@@ -2,9 +2,12 @@ package dev.coracle.transport.grpc.internal.calls;
 
 import static dev.coracle.transport.grpc.internal.calls.UnaryWindows.MAX_UNCONFIRMED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.CallException;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,6 +18,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -26,6 +30,7 @@ class UnaryWindowsTest {
     private final List<CompletableFuture<byte[]>> framed = new ArrayList<>();
     private final List<CompletableFuture<byte[]>> probes = new ArrayList<>();
     private final List<FutureTask<?>> deadlines = new ArrayList<>();
+    private final List<WeakReference<?>> requests = new ArrayList<>();
     private final Queue<Runnable> replies = new ArrayDeque<>();
     private Supplier<CompletableFuture<byte[]>> frames = () -> null;
     private int unsent;
@@ -43,7 +48,7 @@ class UnaryWindowsTest {
     }
 
     private CompletableFuture<byte[]> call(String address) {
-        return windows.call(address, Duration.ofSeconds(1), new UnaryWindows.Request() {
+        UnaryWindows.Request request = new UnaryWindows.Request() {
             @Override
             public CompletableFuture<byte[]> maybeSendInFrame() {
                 return frames.get();
@@ -51,9 +56,12 @@ class UnaryWindowsTest {
 
             @Override
             public CompletableFuture<byte[]> sendUnary() {
+                HostPort.parse(address, "address");
                 return add(unary, new CompletableFuture<>());
             }
-        });
+        };
+        requests.add(new WeakReference<>(request));
+        return windows.call(address, Duration.ofSeconds(1), request);
     }
 
     /** Fills the window, and returns so many further calls. */
@@ -172,5 +180,53 @@ class UnaryWindowsTest {
         deadlines.forEach(Runnable::run);
         assertThat(waiting.get(0)).isCompletedWithValue(REPLY);
         assertFailed(waiting.get(1), CallException.Kind.DEADLINE, true);
+    }
+
+    @Test
+    void aFailedConnectionFailsNoLaterRequest() {
+        waiting(1);
+        fail(unary.get(0), CallException.Kind.UNREACHABLE, false);
+        var later = Stream.generate(() -> call(NODE)).limit(2 * MAX_UNCONFIRMED).toList();
+        fail(unary.get(1), CallException.Kind.UNREACHABLE, false);
+        assertThat(later).noneMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    void aRequestThatExpiresDuringAnotherOnesCallbackIsKnownToBeUnsent() {
+        var waiting = waiting(2);
+        var unused =
+                waiting.get(0).whenComplete((reply, failure) -> deadlines.get(1).run());
+        fail(unary.get(0), CallException.Kind.UNREACHABLE, false);
+        assertFailed(waiting.get(1), CallException.Kind.DEADLINE, false);
+        assertThat(unsent).isEqualTo(2);
+    }
+
+    @Test
+    void callsThatAreGivenUpOneByOneFillTheWindowToo() {
+        for (int i = 0; i < 2 * MAX_UNCONFIRMED; i++) {
+            call(NODE).cancel(false);
+        }
+        assertThat(unary).hasSize(MAX_UNCONFIRMED);
+        assertThat(probes).hasSize(1);
+    }
+
+    @Test
+    void eachCallToAMalformedAddressThrows() {
+        for (int i = 0; i <= MAX_UNCONFIRMED; i++) {
+            assertThatIllegalArgumentException().isThrownBy(() -> call("no port"));
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void aFutureDoesNotKeepItsRequest() {
+        var waiting = waiting(2);
+        waiting.get(0).cancel(false);
+        answerProbe();
+        while (!requests.stream().allMatch(request -> request.refersTo(null))) {
+            assertThat(Thread.interrupted()).as("a request is kept").isFalse();
+            System.gc();
+        }
+        assertThat(waiting.get(1)).isNotDone();
     }
 }
