@@ -3,6 +3,7 @@ package dev.coracle.internal.world;
 import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
+import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.transport.grpc.CallHandler;
@@ -64,11 +65,14 @@ public final class GrpcNetworks implements World.Networks {
                 .maxCalls(host ? HOST_CALLS : maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler());
+        // With few processors, a second thread only adds wake-ups.
+        int threads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
+        // Clients of earlier versions make thousands of gRPC calls at once when they have lost their frames.
+        config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
         if (host) {
             // Hundreds of groups fill the queue for a host that has stopped reading, however little each has under way.
             config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
-            // With few processors, a second thread only adds wake-ups.
-            config.ioThreads(Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1);
+            config.ioThreads(threads);
         }
         if (binding.raftServiceHandler() != null) {
             config.raftServiceHandler(binding.raftServiceHandler());

@@ -82,7 +82,7 @@ public final class GrpcTransport implements Transport {
     private final GrpcSettings config;
     private final Scheduler scheduler = new Scheduler("coracle-net-timer");
     private final ExecutorService snapshotExecutor = DaemonThreads.pool("coracle-snapshot", SNAPSHOT_THREADS);
-    private final NetworkThreads threads;
+    final NetworkThreads threads;
     private final Dialer dialer;
     private final LocalGroups groups;
     private final LocalGroup root;
@@ -110,7 +110,7 @@ public final class GrpcTransport implements Transport {
         identity = new LocalIdentity(config);
         admission = new PeerAdmission(config);
         streams = new InboundStreams(admission);
-        threads = config.host ? NetworkThreads.ofHost(config.ioThreads) : new NetworkThreads(config.ioThreads);
+        threads = NetworkThreads.ofNode(config.ioThreads, config.grpcThreads, config.host);
         threads.onError(config.listener::failed);
         dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
         outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots);

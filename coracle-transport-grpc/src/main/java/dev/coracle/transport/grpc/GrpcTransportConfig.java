@@ -270,6 +270,16 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
+        /**
+         * How many further threads serve the accepted gRPC connections, so that a flood of gRPC calls does not hold up the messages
+         * and requests that travel in frames. With 0, the default, the {@linkplain #ioThreads other threads} serve these too.
+         */
+        public Builder grpcThreads(int value) {
+            require(value >= 0, "grpcThreads", value, "must not be negative");
+            settings.grpcThreads = value;
+            return this;
+        }
+
         /** How long a stream may stay without its first frame; 10 s by default. */
         public Builder handshakeTimeout(Duration value) {
             settings.handshakeTimeout(value);

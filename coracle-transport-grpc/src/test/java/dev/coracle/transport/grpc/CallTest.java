@@ -192,7 +192,7 @@ class CallTest {
     @Test
     void aRequestEndsAlsoIfItsConnectionBreaksAfterTheThreadsForCallbacks() throws Exception {
         GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
-        NetworkThreads threads = new NetworkThreads(1);
+        NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
         Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
         try {
             CompletableFuture<byte[]> open = new CallClient(threads, dialer, "", 1 << 20, 1)

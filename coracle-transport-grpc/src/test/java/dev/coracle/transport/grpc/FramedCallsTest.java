@@ -181,6 +181,35 @@ class FramedCallsTest {
     }
 
     @Test
+    void framesPassWhileTheThreadOfGrpcIsHeldUp() throws Exception {
+        GrpcTransport node = GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
+                .ioThreads(1)
+                .grpcThreads(1)
+                .callHandler(this::handle)
+                .build());
+        opened.add(node);
+        String address = node.boundAddress();
+        GrpcClient client = client(address);
+        CompletableFuture<Boolean> heldUp = new CompletableFuture<>();
+        node.threads.grpcLoops.execute(() -> {
+            heldUp.complete(true);
+            unblocked.join();
+        });
+        heldUp.get();
+
+        byte[] tooLargeForFrames = new byte[CallPart.FRAME_BYTES];
+        assertFails(
+                call(client, address, ECHO, tooLargeForFrames, Duration.ofMillis(100)),
+                CallException.Kind.DEADLINE,
+                "no answer in time");
+        assertThat(call(client, address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
+
+        unblocked.complete(new byte[0]);
+        node.close();
+        assertThat(node.threads.grpcLoops.isShuttingDown()).isTrue();
+    }
+
+    @Test
     void theRequestsOfOneThreadAreHandledInOrder() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);

@@ -24,7 +24,7 @@ import java.util.function.Function;
 public final class RawPeer implements AutoCloseable {
     public final BlockingQueue<byte[]> answers = new LinkedBlockingQueue<>();
     public final BlockingQueue<Status> end = new LinkedBlockingQueue<>();
-    private final NetworkThreads threads = new NetworkThreads(1);
+    private final NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
     private final Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 64 << 20, 4);
     private final ClientCall<Payload, byte[]> call;
 

@@ -58,6 +58,7 @@ public final class GrpcSettings extends TransportSettings {
     public ReplyBudget replyBudget = ReplyBudget.PROCESS;
     public RequestBudget requestBudget = RequestBudget.PROCESS;
     public int ioThreads = 2;
+    public int grpcThreads;
     public Duration silenceTimeout = Duration.ofSeconds(4);
     public Duration snapshotResumeTimeout = Duration.ofMinutes(1);
 

@@ -138,7 +138,7 @@ public final class TransportServer {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(address, config.serverCredentials)
                 .channelFactory(detector::newServerChannel)
                 .bossEventLoopGroup(threads.eventLoops)
-                .workerEventLoopGroup(threads.eventLoops)
+                .workerEventLoopGroup(threads.grpcLoops)
                 .addTransportFilter(connections)
                 .addStreamTracerFactory(requestBudget)
                 .directExecutor()

@@ -7,11 +7,13 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The event loops that serve sockets, and the thread pools that process calls. */
@@ -24,6 +26,9 @@ public final class NetworkThreads {
     private static final int CONTROL_THREADS = 2;
 
     public final EventLoopGroup eventLoops;
+
+    /** Serves the accepted gRPC connections. It may be the same as {@link #eventLoops}. */
+    public final EventLoopGroup grpcLoops;
 
     /** Runs the handlers of incoming requests, which the application can block. */
     public final ThreadPoolExecutor handlers;
@@ -47,27 +52,23 @@ public final class NetworkThreads {
     /** Set by the first {@link LinkageError}, and never cleared: the same code would fail again. */
     private volatile @Nullable IllegalStateException linkageFailure;
 
-    /** The threads of a node. */
-    public NetworkThreads(int ioThreads) {
-        this(ioThreads, true, CALL_THREADS);
-    }
-
-    private NetworkThreads(int ioThreads, boolean serving, int callThreads) {
+    private NetworkThreads(int ioThreads, int grpcThreads, boolean serving, int callThreads) {
         Libraries.prepare(serving);
         handlers = DaemonThreads.pool("coracle-call", callThreads);
         replies = DaemonThreads.pool("coracle-call-answer", callThreads);
         pools = List.of(handlers, replies, control);
         eventLoops = newEventLoops("coracle-net", ioThreads);
+        grpcLoops = grpcThreads == 0 ? eventLoops : newEventLoops("coracle-net-grpc", grpcThreads);
     }
 
     /** The threads of a client that opens no port. */
     public static NetworkThreads ofClient() {
-        return new NetworkThreads(1, false, CALL_THREADS);
+        return new NetworkThreads(1, 0, false, CALL_THREADS);
     }
 
-    /** The threads of a host with many groups. */
-    public static NetworkThreads ofHost(int ioThreads) {
-        return new NetworkThreads(ioThreads, true, HOST_CALL_THREADS);
+    /** The threads of a single member, or of a host with many groups. */
+    public static NetworkThreads ofNode(int ioThreads, int grpcThreads, boolean host) {
+        return new NetworkThreads(ioThreads, grpcThreads, true, host ? HOST_CALL_THREADS : CALL_THREADS);
     }
 
     /**
@@ -138,8 +139,12 @@ public final class NetworkThreads {
     public void close(long timeoutMillis) {
         pools.forEach(ThreadPoolExecutor::shutdown);
         pools.forEach(pool -> Waiting.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
-        var ended = eventLoops.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
-        Waiting.upTo(timeoutMillis, ended::await);
+        List<EventLoopGroup> groups =
+                Stream.of(eventLoops, grpcLoops).distinct().toList();
+        for (EventLoopGroup group : groups) {
+            Future<?> unused = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
+        }
+        groups.forEach(group -> Waiting.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
         // Calls that are still pending have their replies queued behind a blocked thread. Expire them now.
         List.copyOf(timer.getQueue()).forEach(Runnable::run);
         timer.shutdownNow();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a node does with frames of requests, seen from the connection. */
 class IncomingCallStreamTest {
-    private final NetworkThreads threads = new NetworkThreads(1);
+    private final NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
 
     /** The connection, which notes for how many frames it is asked. */
     private static final class Asked extends ServerCall<byte[], Payload> {

@@ -184,7 +184,7 @@ public class FrameConnectionTest {
     @Test
     void framesLeaveInTheOrderInWhichTheyWereSentWhicheverThreadSendsThem() throws Exception {
         int length = 10_000_000;
-        NetworkThreads threads = new NetworkThreads(1);
+        NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
         Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, length, 1);
         opened.add(() -> {
             dialer.close(1_000);
@@ -227,7 +227,7 @@ public class FrameConnectionTest {
 
     @Test
     void nothingFollowsAWriteThatFailed() throws Exception {
-        NetworkThreads threads = new NetworkThreads(1);
+        NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
         opened.add(() -> threads.close(1_000));
         FrameConnection connection = new FramedServerCall(
                         Attributes.EMPTY, 100, Runnable::run, call -> new ServerCall.Listener<>() {})
