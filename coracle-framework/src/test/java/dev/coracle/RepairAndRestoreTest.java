@@ -134,6 +134,8 @@ class RepairAndRestoreTest {
         for (int host = 1; host <= 3; host++) {
             hosts.start(host, hosts.first(host).group("g", fragile(host, assigned)));
         }
+        IntStream.rangeClosed(1, 3)
+                .forEach(host -> hosts.get(host).awaitLeaders(PATIENCE).join());
         add("g", 5);
         hosts.get(3).replica("g").orElseThrow().snapshot().join();
         add("g", 2);
