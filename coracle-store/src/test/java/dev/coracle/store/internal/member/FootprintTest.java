@@ -30,12 +30,18 @@ class FootprintTest {
     private static final String MEASURED = "measured ";
     private static final long NOISE_BYTES = 64 << 10;
 
+    /**
+     * Without these options, garbage, empty buffers and the JDK's softly referenced caches count as used. The caches expire after
+     * some seconds, which would lower the measurement during which that happens.
+     */
+    private static final String ONLY_LIVE_OBJECTS =
+            "-XX:MarkSweepDeadRatio=0 -XX:-UseTLAB -XX:SoftRefLRUPolicyMSPerMB=0";
+
     @Tag("long")
     @ParameterizedTest
     @ValueSource(strings = {"-XX:+UseSerialGC", "-XX:+UseG1GC -XX:-UseCompressedOops"})
     void theEstimateIsAboveTheMeasuredSizeButNotFar(String options) throws Exception {
-        // Without the last two options, garbage and empty buffers would count as used.
-        Process process = JavaProcess.start(options + " -Xmx128m -XX:MarkSweepDeadRatio=0 -XX:-UseTLAB", Scale.class);
+        Process process = JavaProcess.start(options + " -Xmx128m " + ONLY_LIVE_OBJECTS, Scale.class);
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         System.out.print(output);
         assertThat(process.waitFor()).isZero();
