@@ -31,6 +31,7 @@ import dev.coracle.internal.effects.leader.OutboxDispatcher;
 import dev.coracle.internal.effects.leader.Pacer;
 import dev.coracle.internal.effects.leader.Proposals;
 import dev.coracle.internal.effects.leader.Publishers;
+import dev.coracle.internal.effects.leader.ReceiptCheck;
 import dev.coracle.internal.effects.leader.TimerFiring;
 import dev.coracle.internal.effects.state.EffectRules;
 import dev.coracle.internal.effects.state.EffectState;
@@ -171,8 +172,9 @@ public final class GroupEffects implements AutoCloseable {
                 settings,
                 context.dialect().format(),
                 proposals);
-        intake =
-                new MessageIntake<>(settings, state, beginPolicy, addresses, closure, limits, pacer, report, proposals);
+        ReceiptCheck receipts = new ReceiptCheck(state, addresses, proposals, work::readyTerm);
+        intake = new MessageIntake<>(
+                settings, state, beginPolicy, addresses, receipts, closure, limits, pacer, report, proposals);
         control = new Control(state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
         KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
         state.onUnrecorded(work::wake);

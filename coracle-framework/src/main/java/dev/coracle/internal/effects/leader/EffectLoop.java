@@ -22,9 +22,9 @@ public final class EffectLoop {
     private volatile long leadingTerm;
 
     /** The last term in which this leader has applied all earlier entries. Before that it would repeat much that is done. */
-    private long readyTerm;
+    private volatile long readyTerm;
 
-    // Confined to the worker, like the field above.
+    // Confined to the worker.
     private boolean catchingUp;
     private boolean activating;
 
@@ -49,6 +49,10 @@ public final class EffectLoop {
         this.keys = keys;
         this.proposals = proposals;
         this.worker = worker;
+    }
+
+    public long readyTerm() {
+        return readyTerm;
     }
 
     public void onLeader(long leader, long term) {

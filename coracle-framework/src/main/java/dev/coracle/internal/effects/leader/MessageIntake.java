@@ -36,6 +36,7 @@ public final class MessageIntake<C> {
     private final EffectState state;
     private final BeginPolicy beginPolicy;
     private final AddressBook addresses;
+    private final ReceiptCheck receipts;
     private final Closure closure;
     private final Limits limits;
     private final Pacer pacer;
@@ -47,6 +48,7 @@ public final class MessageIntake<C> {
             EffectState state,
             BeginPolicy beginPolicy,
             AddressBook addresses,
+            ReceiptCheck receipts,
             Closure closure,
             Limits limits,
             Pacer pacer,
@@ -56,6 +58,7 @@ public final class MessageIntake<C> {
         this.state = state;
         this.beginPolicy = beginPolicy;
         this.addresses = addresses;
+        this.receipts = receipts;
         this.closure = closure;
         this.limits = limits;
         this.pacer = pacer;
@@ -143,7 +146,14 @@ public final class MessageIntake<C> {
                     item.payload()));
             predecessor = item.id();
         }
-        Runnable propose = () -> propose(delivery, entries, addingNothing, deadlineNanos, reply);
+        Runnable propose = () -> {
+            long term = proposals.node().term();
+            receipts.await(
+                    delivery,
+                    deadlineNanos,
+                    reply,
+                    () -> propose(delivery, entries, addingNothing, term, deadlineNanos, reply));
+        };
         beginPolicy.beforeMessages(
                 needed,
                 deadlineNanos,
@@ -151,10 +161,12 @@ public final class MessageIntake<C> {
                 () -> addresses.bind(delivery.senderName(), deadlineNanos, reply, propose));
     }
 
+    /** @param term that in which the receipts were checked. Another leader may have sent messages since */
     private void propose(
             MessageBatch delivery,
             List<EffectEntry.Receive> entries,
             Set<EffectId> addingNothing,
+            long term,
             long deadlineNanos,
             Reply<Receipt> reply) {
         Collector collector = new Collector(entries.size(), reply);
@@ -164,6 +176,8 @@ public final class MessageIntake<C> {
             Limits.Part full = failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
             if (failure != null) {
                 turn.failed(failure);
+            } else if (proposals.node().term() != term) {
+                turn.failed(Replies.failure(Failure.Kind.NO_LEADER, "the leader has changed"));
             } else if (full != null) {
                 turn.failed(report.overloaded(full));
             } else {

@@ -222,6 +222,10 @@ public final class EffectState {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
 
+    public synchronized boolean hasPending(Address address) {
+        return outboxes.size(address) > 0;
+    }
+
     public synchronized boolean hasPendingMessages(String recipient) {
         return outboxes.hasPending(recipient);
     }
