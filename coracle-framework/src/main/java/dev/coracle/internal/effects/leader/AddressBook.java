@@ -91,6 +91,29 @@ public final class AddressBook {
     /** Runs {@code next} when the record of another group is up to date. A return to that group then reaches no successor. Thread-safe. */
     void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         String name = GroupNames.setOf(group);
+        if (mayHaveMissedDeletion(name)) {
+            recipients.catchUp(Replies.of(
+                    current -> correct(name, deadlineNanos, reply, next),
+                    failure -> reply.failed(Replies.refused(failure.text()))));
+        } else {
+            correct(name, deadlineNanos, reply, next);
+        }
+    }
+
+    /**
+     * Whether an earlier leader may have returned the messages to a deleted group that this host's catalogue still has. That group may still
+     * run, and return them again. A group that this host declares cannot have been deleted.
+     */
+    private boolean mayHaveMissedDeletion(String name) {
+        Binding binding = state.bindingOf(name);
+        GroupRow first = recipients.catalogue().first(name);
+        return state.mayHaveAbandoned()
+                && recipients.isCreatedAtRunTime(name, "")
+                && first != null
+                && (binding == null || binding.group() > first.id());
+    }
+
+    private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
         CatalogueState catalogue = recipients.catalogue();
         EffectEntry entry = recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
         if (entry == null) {
@@ -101,7 +124,7 @@ public final class AddressBook {
                             + "\"; have them returned with `cluster effects --accept-gaps`"));
         } else {
             proposals.propose(
-                    entry, deadlineNanos, Replies.onDone(reply, applied -> bind(group, deadlineNanos, reply, next)));
+                    entry, deadlineNanos, Replies.onDone(reply, applied -> correct(name, deadlineNanos, reply, next)));
         }
     }
 
@@ -120,7 +143,7 @@ public final class AddressBook {
             return;
         } else if (batch.address().kind() == Address.Kind.GROUP
                 || !recipients.mayBeDeleted()
-                || (first != null && !first.created())) {
+                || (first != null && !first.created() && !mayHaveMissedDeletion(name))) {
             propose(correction(name, known), reply);
             return;
         }
@@ -131,7 +154,13 @@ public final class AddressBook {
                                 ? new EffectEntry.Abandon(name, Binding.NONE, batch.last())
                                 : correction(name, current),
                         reply),
-                failure -> propose(correction(name, known), reply)));
+                failure -> {
+                    if (mayHaveMissedDeletion(name)) {
+                        reply.failed(failure);
+                    } else {
+                        propose(correction(name, recipients.catalogue()), reply);
+                    }
+                }));
     }
 
     private boolean isGone(String name, EffectState.Batch batch, CatalogueState current) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * A linearizable question about a group's effects.
  *
  * @param name the group that is asked, or a topic
- * @param id an event, or a number as its index
+ * @param id an event, or numbers as its index and term
  * @param state that of the leader; null in a client
  */
 public record InquiryTask<T>(
@@ -82,7 +82,12 @@ public record InquiryTask<T>(
     }
 
     static InquiryTask<Receipt> receiptFor(String group, long sender) {
-        return new InquiryTask<>(RECEIPT, group, new EffectId(0, sender, 0), null);
+        return receiptFor(group, sender, 0);
+    }
+
+    /** @param index if it is not 0, any state from that entry on may answer, which does not wait for a slow state machine */
+    static InquiryTask<Receipt> receiptFor(String group, long sender, long index) {
+        return new InquiryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
     }
 
     public static InquiryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
@@ -117,10 +122,15 @@ public record InquiryTask<T>(
 
     @Override
     public void perform(TaskContext local, long deadlineNanos, Reply<T> reply) {
-        local.withMembership(
-                deadlineNanos,
-                reply,
-                membership -> reply.done(question.answer.apply(Objects.requireNonNull(state), this)));
+        EffectState effects = Objects.requireNonNull(state);
+        T known = question.number == RECEIPT.number && id.term() > 0
+                ? effects.ifApplied(id.term(), () -> question.answer.apply(effects, this))
+                : null;
+        if (known != null) {
+            reply.done(known);
+        } else {
+            local.withMembership(deadlineNanos, reply, membership -> reply.done(question.answer.apply(effects, this)));
+        }
     }
 
     @Override

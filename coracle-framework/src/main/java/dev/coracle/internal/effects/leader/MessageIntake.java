@@ -146,19 +146,14 @@ public final class MessageIntake<C> {
                     item.payload()));
             predecessor = item.id();
         }
-        Runnable propose = () -> {
+        beginPolicy.beforeMessages(needed, deadlineNanos, reply, () -> {
             long term = proposals.node().term();
             receipts.await(
                     delivery,
                     deadlineNanos,
                     reply,
-                    () -> propose(delivery, entries, addingNothing, term, deadlineNanos, reply));
-        };
-        beginPolicy.beforeMessages(
-                needed,
-                deadlineNanos,
-                reply,
-                () -> addresses.bind(delivery.senderName(), deadlineNanos, reply, propose));
+                    endNanos -> propose(delivery, entries, addingNothing, term, endNanos, reply));
+        });
     }
 
     /** @param term that in which the receipts were checked. Another leader may have sent messages since */

@@ -10,6 +10,7 @@ import dev.coracle.internal.request.Attempt;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -30,25 +31,32 @@ public final class ReceiptCheck {
         this.readyTerm = readyTerm;
     }
 
-    /** Runs {@code next} when no message is pending that the sender of a batch had received before it sent the batch. */
-    void await(MessageBatch batch, long deadlineNanos, Reply<?> reply, Runnable next) {
-        String group = batch.senderName();
-        // A host of level 7 does not know the question, and the shards of one set are deleted together.
-        if (batch.senderCluster() == 0
-                || GroupNames.setOf(group)
-                        .equals(GroupNames.setOf(state.origin().group()))) {
-            next.run();
-        } else if (readyTerm.getAsLong() == proposals.node().term()) {
-            ask(group, deadlineNanos, reply, next);
+    /**
+     * Binds the sender of a batch, and calls {@code next} when no message is pending that the sender had received before the batch.
+     *
+     * @param next takes the deadline for the batch's entries
+     */
+    void await(MessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
+        Runnable check = () ->
+                addresses.bind(batch.senderName(), deadlineNanos, reply, () -> ask(batch, deadlineNanos, reply, next));
+        if (readyTerm.getAsLong() == proposals.node().term() || isFromOwnSet(batch)) {
+            check.run();
         } else {
-            proposals.catchUp(deadlineNanos, Replies.onDone(reply, index -> ask(group, deadlineNanos, reply, next)));
+            proposals.catchUp(deadlineNanos, Replies.onDone(reply, index -> check.run()));
         }
     }
 
-    private void ask(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
-        Address address = Address.ofGroup(group);
-        if (!state.hasPending(address)) {
-            next.run();
+    /** The shards of one set are deleted together. */
+    private boolean isFromOwnSet(MessageBatch batch) {
+        return GroupNames.setOf(batch.senderName())
+                .equals(GroupNames.setOf(state.origin().group()));
+    }
+
+    private void ask(MessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
+        Address address = Address.ofGroup(batch.senderName());
+        // A host of level 7 names no cluster, and does not know the question.
+        if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
+            next.accept(deadlineNanos);
             return;
         }
         AddressBook.Target target = addresses.targetOf(address);
@@ -63,22 +71,22 @@ public final class ReceiptCheck {
                         Failure.Kind.TIMED_OUT,
                         proposals.node().id(),
                         "the recipient cannot reach the sender: " + failure.text())));
-        new Attempt<>(
-                        target.route(),
-                        InquiryTask.receiptFor(group, state.origin().identity()),
-                        deadlineNanos,
-                        answer)
-                .begin();
+        long index = batch.messages().get(batch.messages().size() - 1).id().index();
+        InquiryTask<Receipt> question =
+                InquiryTask.receiptFor(address.name(), state.origin().identity(), index);
+        new Attempt<>(target.route(), question, deadlineNanos, answer).begin();
     }
 
-    private void acknowledge(Address address, Receipt receipt, long deadlineNanos, Reply<?> reply, Runnable next) {
+    private void acknowledge(Address address, Receipt receipt, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         if (state.countUpTo(address, receipt.last()) == 0) {
-            next.run();
+            next.accept(deadlineNanos);
         } else {
+            // This may outlast the sender's try. Otherwise a slow state machine would begin each try with a newer
+            // receipt, and end none.
             proposals.propose(
                     new EffectEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
-                    deadlineNanos,
-                    Replies.onDone(reply, applied -> next.run()));
+                    Replies.onDone(
+                            reply, applied -> next.accept(proposals.timing().requestDeadlineNanos())));
         }
     }
 }

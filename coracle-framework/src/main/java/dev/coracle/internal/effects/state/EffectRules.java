@@ -84,6 +84,9 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
 
     @Override
     public void afterEntry(long index) {
+        if (state.used) {
+            state.appliedIndex = index;
+        }
         if (state.digests.isEntryTouched()) {
             boolean isNews;
             synchronized (state) {
@@ -222,6 +225,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         for (Item item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
             Message message = Message.decode(item.payload());
             if (!message.isReturn()) {
+                state.mayHaveAbandoned = true;
                 EffectId id = new EffectId(term, entry.index(), position++);
                 byte[] payload = Message.returnOf(message.body(), abandon.recipient(), reason, 0)
                         .encode();

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +77,13 @@ public final class EffectState {
     final NavigableMap<Long, EffectId> received = new TreeMap<>();
 
     long returned;
+
+    /** Whether a recipient's deletion may have returned messages. No replicated state, so a snapshot gives only an estimate. */
+    volatile boolean mayHaveAbandoned;
+
+    /** An entry that this member has applied: the last one, or 0 behind a snapshot and before the effects begin. */
+    volatile long appliedIndex;
+
     volatile Origin origin = Origin.NONE;
 
     /** Whether snapshots have effects. Until then they have the bytes of earlier versions. */
@@ -285,6 +293,15 @@ public final class EffectState {
         return new Receipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
     }
 
+    /** Reads this state if this member has applied an entry, and otherwise returns null. */
+    public synchronized <T> @Nullable T ifApplied(long index, Supplier<T> reader) {
+        return appliedIndex >= index ? reader.get() : null;
+    }
+
+    public boolean mayHaveAbandoned() {
+        return mayHaveAbandoned;
+    }
+
     public synchronized long mark() {
         return marks.current();
     }
@@ -343,6 +360,7 @@ public final class EffectState {
         timers = new Schedule();
         keys = new Schedule();
         received.clear();
+        appliedIndex = 0;
     }
 
     /** Reads a snapshot without this object's lock, since the node's loop needs that lock for the status. */
@@ -385,6 +403,7 @@ public final class EffectState {
         closure = read.closure;
         received.putAll(read.received);
         returned = read.returned;
+        mayHaveAbandoned = returned > 0 || timers.size() > 0;
         origin = read.origin;
         used = true;
     }

@@ -1,0 +1,149 @@
+package dev.coracle.internal.effects.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.EntryInfo;
+import dev.coracle.ValueStateMachine;
+import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Recipient;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.effects.state.Address;
+import dev.coracle.internal.effects.state.Binding;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectRules;
+import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfState;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A leader whose catalogue or state machine is behind. It has no node here, so a proposal or a read fails the test. */
+class LaggingLeaderTest {
+    private static final long CLUSTER = 9;
+    private static final Recipient<String> B = new Recipient<>("b", "type", Codec.utf8(), command -> 0, -1);
+
+    private final ActiveValueStateMachine<String, Long, Long> machine =
+            new ActiveValueStateMachine<>(0L, Codec.int64(), (value, command, effects) -> {
+                effects.send(B, command);
+                return new ValueStateMachine.Next<>(value, value);
+            });
+    private final Catalogue catalogue = new Catalogue();
+    private final List<Object> outcomes = new ArrayList<>();
+    private EffectRules<String, Long> rules = newRules();
+    private Binding binding;
+    private long index;
+
+    private final Recipients withoutMajority = new Recipients() {
+        @Override
+        public long clusterId() {
+            return CLUSTER;
+        }
+
+        @Override
+        public CatalogueState catalogue() {
+            return catalogue.state();
+        }
+
+        @Override
+        public void catchUp(Reply<CatalogueState> reply) {
+            reply.failed(Replies.refused("no majority"));
+        }
+
+        @Override
+        public boolean mayBeDeleted() {
+            return true;
+        }
+
+        @Override
+        public boolean isCreatedAtRunTime(String group, String type) {
+            return true;
+        }
+    };
+
+    @BeforeEach
+    void sendToB() {
+        catalogue.follow(new ConfState(List.of(1L), List.of(), List.of(), List.of(), false));
+        catalogue.apply(new CatalogueCommand.Declare(
+                List.of(new Declaration("b", 0, new GroupTraits("type", "", false), 0)), 7));
+        binding = new Binding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
+        log(new EffectEntry.Begin(1, "a", true, CLUSTER));
+        log(new EffectEntry.Bind("b", 0, binding));
+        rules.run(machine, "first", nextEntry());
+        rules.afterEntry(index);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void itDoesNotBindAGroupAgainWhoseMessagesWereReturned(boolean afterSnapshot) throws IOException {
+        bind();
+        log(new EffectEntry.Abandon("b", binding, EffectId.NONE));
+        if (afterSnapshot) {
+            ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+            rules.pin().writeTo(snapshot);
+            rules = newRules();
+            rules.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+        }
+
+        bind();
+        rules.run(machine, "second", nextEntry());
+        addresses()
+                .update(rules.state().batchAfter(new Address(Address.Kind.UNRESOLVED, "b"), EffectId.NONE, 1), noted());
+        log(new EffectEntry.Bind("b", 0, new Binding(CLUSTER, binding.group() + 1, CLUSTER)));
+        bind();
+
+        assertThat(outcomes).containsExactly("bound", "no majority", "no majority", "no majority");
+    }
+
+    @Test
+    void itGivesAReceiptWithoutWaitingForLaterEntries() {
+        InquiryTask<Receipt> task = InquiryTask.receiptFor("a", 5, index);
+
+        new InquiryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
+
+        assertThat(outcomes).containsExactly(Receipt.NONE);
+        assertThat(rules.state().ifApplied(index + 1, () -> "too early")).isNull();
+    }
+
+    private EffectRules<String, Long> newRules() {
+        EffectRules<String, Long> fresh = new EffectRules<>(new Settings<>(machine, Codec.utf8(), Codec.int64()));
+        fresh.onEntry(1);
+        return fresh;
+    }
+
+    private EntryInfo nextEntry() {
+        return EntryInfo.of(++index, Instant.EPOCH);
+    }
+
+    private void log(EffectEntry entry) {
+        rules.apply(nextEntry(), entry.encode(), null);
+        rules.afterEntry(index);
+    }
+
+    private AddressBook addresses() {
+        return new AddressBook(rules.state(), withoutMajority, null, null, CLUSTER);
+    }
+
+    private void bind() {
+        addresses().bind("b", 0, noted(), () -> outcomes.add("bound"));
+    }
+
+    private Reply<Receipt> noted() {
+        return Replies.of(outcomes::add, failure -> outcomes.add(failure.text()));
+    }
+}
