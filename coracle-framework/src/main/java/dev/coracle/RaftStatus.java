@@ -8,24 +8,25 @@ import dev.coracle.raft.Status;
 import java.util.List;
 
 /**
- * What a member knows about itself, at one moment. Later versions may add components: use the accessors.
+ * A point-in-time view of one member's Raft state. Later versions may add record components, so use the accessors
+ * rather than the constructor or record patterns.
  *
- * @param id its id
- * @param role its role
- * @param term its term
- * @param vote whom it voted for in that term, or 0
- * @param leader who leads as far as it knows, or 0
+ * @param id the member's ID
+ * @param role the member's Raft role
+ * @param term the member's current term
+ * @param vote the ID of the member that it voted for in the current term, or 0
+ * @param leader the ID of the leader as far as this member knows, or 0
  * @param commit the highest index known to be committed
- * @param applied the highest index that its state machine has applied
- * @param firstIndex the first entry that it can still send to others without a snapshot
- * @param lastIndex the last entry that is durable here
- * @param snapshotIndex the index of its newest snapshot, or 0
- * @param syncs the syncs of its log since it started
- * @param configuration the members by what they decide
- * @param progress a leader's view of each member, ascending by id; empty on others
- * @param members the members with their addresses, ascending by id
- * @param warnings what an operator should look at, a sentence each
- * @param activity what it is busy with, and what has happened to it
+ * @param applied the highest index that the state machine has applied
+ * @param firstIndex the index of the first entry that the member can still send to others without a snapshot
+ * @param lastIndex the index of the last entry that is durable on this member
+ * @param snapshotIndex the index of the member's latest snapshot, or 0
+ * @param syncs the number of times that the log was synced to disk since the member started
+ * @param configuration the IDs of the voters and learners
+ * @param progress on a leader, the replication progress of each member, sorted by ID; otherwise empty
+ * @param members the members with their addresses, sorted by ID
+ * @param warnings problems that an operator should look at, one sentence each
+ * @param activity the member's current activity and event counters
  */
 public record RaftStatus(
         long id,
@@ -44,14 +45,14 @@ public record RaftStatus(
         List<Member> members,
         List<String> warnings,
         MemberActivity activity) {
-    /** Copies the lists. */
+    /** Creates a status with unmodifiable copies of the lists. */
     public RaftStatus {
         progress = List.copyOf(progress);
         members = List.copyOf(members);
         warnings = List.copyOf(warnings);
     }
 
-    /** The status of a member to which nothing has happened. */
+    /** Creates a status whose activity is {@link MemberActivity#NONE}. */
     public RaftStatus(
             long id,
             RoleName role,
@@ -87,7 +88,7 @@ public record RaftStatus(
                 MemberActivity.NONE);
     }
 
-    /** The status of a member about which there is nothing to warn of. */
+    /** Creates a status without warnings, whose activity is {@link MemberActivity#NONE}. */
     public RaftStatus(
             long id,
             RoleName role,
@@ -122,16 +123,19 @@ public record RaftStatus(
     }
 
     /**
-     * Tells whether the member is ready for requests: it knows a leader, awaits no snapshot, and stores and applies committed
-     * entries within three election timeouts. If not, {@link MemberActivity#unreadyReason} says why. A member that has joined
-     * as a voter must have its vote. A host needs no leader of the hosts while one of its groups has a leader.
+     * Returns true if the member is ready to serve requests. A member is ready if it knows a leader, is not waiting for
+     * a snapshot, and stores and applies committed entries within three election timeouts. Otherwise,
+     * {@link MemberActivity#unreadyReason} gives the reason.
+     *
+     * <p>A member that joined as a voter must also have been promoted to voter. A host is ready even if the cluster of
+     * hosts has no leader, as long as one of the host's groups has a leader.
      */
     public boolean isReady() {
         return (leader != 0 || warnings.stream().anyMatch(Phrase.GROUPS_SERVE_ALONE::begins))
                 && activity.unreadyReason().isEmpty();
     }
 
-    /** The JSON that raftify's DebugNode answers. */
+    /** Returns this status as JSON, in the format of raftify's {@code DebugNode} response. */
     public String toJson() {
         return StatusJson.of(this);
     }

@@ -10,59 +10,79 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The entities of one type. It ends with its host or client. Thread-safe. Later versions may add methods.
+ * A client for all entities of one {@link EntityType}. It is usable until the host or client that it was created from
+ * is closed. Implementations are thread-safe. Later versions may add methods.
  *
- * @param <S> the state
+ * @param <S> the type of the entities' state
  */
 public interface Entities<S> {
-    /** The key of an entity or a row, or a timer's name, breaks the rules. Inside a rule, this becomes the cause of the call's failure. Keys often come from an application's callers, who may be shown the text. */
+    /**
+     * Thrown if an entity key, a table key or a timer name is invalid, for example too long. The message is safe to
+     * show to the application's users, who often supply the keys. If it is thrown inside a command or query, this
+     * exception becomes the cause of the call's failure.
+     */
     final class InvalidKeyException extends IllegalArgumentException {
         private static final long serialVersionUID = 1L;
 
-        /** Creates one. */
+        /** Creates an exception with the given detail message. */
         public InvalidKeyException(String message) {
             super(message);
         }
     }
 
     /**
-     * The entities as a host reaches them.
+     * Returns a client for the entities of the given type that sends its requests through a host in this process.
      *
-     * @throws IllegalArgumentException unless the type was {@linkplain EntityType#addTo added} to the host
+     * @throws IllegalArgumentException if the type was not {@linkplain EntityType#addTo added} to the host
      */
     static <S> Entities<S> of(RaftHost host, EntityType<S> type) {
         return new EntityClient<>(
                 Schema.of(type), Router.to(host.shards(type.name(), ShardTypes.ofClient(type.name()))), null);
     }
 
-    /** The entities as another process reaches them. Waits and fails like {@link HostClient#shards}. */
+    /**
+     * Returns a client for the entities of the given type, for a process that is not a host. This method blocks while
+     * it looks up the type's shards, and throws the same exceptions as {@link HostClient#shards}.
+     */
     static <S> Entities<S> of(HostClient client, EntityType<S> type) {
         return new EntityClient<>(
                 Schema.of(type), Router.to(client.shards(type.name(), ShardTypes.ofClient(type.name()))), null);
     }
 
-    /** The entities in a copy of one shard, which was restored under another name. */
+    /**
+     * Returns a client for the entities in a copy of one shard, which was restored from a backup under another group
+     * name.
+     *
+     * @param group the name under which the shard was restored
+     */
     static <S> Entities<S> ofCopy(HostClient client, EntityType<S> type, String group) {
         return new EntityClient<>(
                 Schema.of(type), Router.toOne(client.client(group, ShardTypes.ofClient(type.name()))::call), null);
     }
 
     /**
-     * The entity with a key, which need not exist. Asks nobody.
+     * Returns a reference to the entity with the given key. The entity need not exist, and this method sends no
+     * request.
      *
-     * @throws InvalidKeyException unless the key has 1 to 256 bytes in UTF-8
+     * @throws InvalidKeyException if the key is not 1 to 256 bytes long in UTF-8
      */
     EntityRef<S> of(String key);
 
     /**
-     * Lists keys and states in the order of the keys' UTF-8. Each shard is read at a moment of its own. Large states make a page shorter, so go on
-     * while it has a {@link Page#next}.
+     * Lists the keys and states of the entities, ordered by the UTF-8 bytes of the keys. The shards are read
+     * independently, so the result is not a point-in-time view. A page may have fewer than {@code limit} entries if the
+     * states are large; continue as long as {@link Page#next} is present.
      *
-     * @param after the key after which to begin; empty for the first page
-     * @throws InvalidKeyException if no entity can have that key
+     * @param after the key after which the page starts, or an empty string for the first page
+     * @param limit the maximum number of entries
+     * @return a future that completes with one page of entities
+     * @throws InvalidKeyException if {@code after} is neither empty nor a valid key
      */
     CompletableFuture<Page<String, S>> list(String after, int limit);
 
-    /** The same entities with another timeout than the {@code requestTimeout} of the host or client. */
+    /**
+     * Returns a client for the same entities whose requests use the given timeout instead of the {@code requestTimeout}
+     * of the host or client.
+     */
     Entities<S> withTimeout(Duration timeout);
 }

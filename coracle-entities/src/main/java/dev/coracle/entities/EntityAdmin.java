@@ -8,38 +8,66 @@ import dev.coracle.entities.internal.shard.ShardTypes;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What an operator can do about the entities of one type, without the application's classes. Under {@code certificateRoles} a client needs an
- * administrator's certificate. Futures fail with a {@code RaftException}, and each request may be repeated. Thread-safe. Later versions may add methods.
+ * Administrative operations on the entities of one type: inspecting an entity, and listing, retrying or discarding
+ * failed timers and messages. The application's classes are not needed.
+ *
+ * <p>If the hosts use {@code certificateRoles}, a client needs an administrator's certificate. Every request is safe to
+ * retry, and failed futures complete with a {@code RaftException}. Implementations are thread-safe. Later versions may
+ * add methods.
  */
 public interface EntityAdmin {
-    /** For a type that was added to this host. */
+    /** Returns the administrative client for an entity type that was added to the given host. */
     static EntityAdmin of(RaftHost host, String type) {
         return new AdminClient(Router.to(host.shards(type, ShardTypes.ofClient(type))));
     }
 
-    /** From another process. Waits and fails like {@link HostClient#shards}. */
+    /**
+     * Returns the administrative client for an entity type, for a process that is not a host. This method blocks while
+     * it looks up the type's shards, and throws the same exceptions as {@link HostClient#shards}.
+     */
     static EntityAdmin of(HostClient client, String type) {
         return new AdminClient(Router.to(client.shards(type, ShardTypes.ofClient(type))));
     }
 
-    /** For a copy of one shard, which was restored under another name. */
+    /**
+     * Returns the administrative client for a copy of one shard, which was restored from a backup under the name
+     * {@code group}.
+     */
     static EntityAdmin ofCopy(HostClient client, String type, String group) {
         return new AdminClient(Router.toOne(client.client(group, ShardTypes.ofClient(type))::call));
     }
 
-    /** Describes an entity, which need not exist. */
+    /**
+     * Inspects the entity with the given key, which need not exist.
+     *
+     * @return a future that completes with the entity's state, timers and parked work in printable form
+     */
     CompletableFuture<EntityReport> inspect(String key);
 
     /**
-     * Lists the parked work of all shards, with its ids as the keys.
+     * Lists the timers and messages of all shards that have failed and are waiting for a retry.
      *
-     * @param after the id after which to begin; empty for the first page
+     * @param after the ID after which the page starts, or an empty string for the first page
+     * @param limit the maximum number of entries
+     * @return a future that completes with one page of parked work, keyed by ID
      */
     CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit);
 
-    /** Ends the pause of parked work, even if it or its class has ended leaders. Tells whether it was parked, and does not wait for its outcome. */
+    /**
+     * Retries a parked timer or message immediately, even if it or its command class is suspected of crashing leaders.
+     * Does not wait for the outcome of the retry.
+     *
+     * @param id the {@link ParkedWork#id} of the timer or message
+     * @return a future that completes with true if work with this ID was parked
+     */
     CompletableFuture<Boolean> repeat(String id);
 
-    /** Drops parked work for good, and tells whether it was parked. The sender of a message gets its refund. */
+    /**
+     * Permanently discards a parked timer or message. If a discarded message has a compensating command (refund), that
+     * command runs on the sender.
+     *
+     * @param id the {@link ParkedWork#id} of the timer or message
+     * @return a future that completes with true if work with this ID was parked
+     */
     CompletableFuture<Boolean> discard(String id);
 }

@@ -7,7 +7,8 @@ import dev.coracle.entities.internal.shard.ShardTypes;
 import java.time.Duration;
 
 /**
- * A kind of entity: its state, its requests and its tables. Immutable: each setting returns a new type. Only {@link #of} makes types.
+ * The definition of a type of entity: its name, state class, commands, queries and tables. Instances are immutable, so
+ * each configuration method returns a new instance. Create one with {@link #of}; do not implement this interface.
  *
  * <pre>{@code
  * static final EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class).tables(BOOKINGS);
@@ -16,48 +17,63 @@ import java.time.Duration;
  * long left = Entities.of(host, TYPE).of("alice").call(new Book(-500)).join();
  * }</pre>
  *
- * <p>States, rows, requests and results may change by the rules of {@code Codec.records}, which each start of a host checks.
+ * <p>The classes of states, rows, requests and results may evolve according to the schema rules of
+ * {@code Codec.records}. A host checks those rules each time it starts.
  *
- * @param <S> the state
+ * @param <S> the type of the entities' state
  */
 public interface EntityType<S> {
     /**
-     * Describes a type. That inspects the classes, so keep it in a constant.
+     * Defines an entity type. This method inspects the classes by reflection, so keep the result in a constant.
      *
-     * @param name also that of its shards: 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
-     * @param state usually a record
-     * @param requests a sealed interface that permits all {@link Command}s and {@link Query Queries}
-     * @throws IllegalArgumentException if a request is neither, or a type cannot be encoded
+     * @param name the name of the type and of its shards: 1 to 100 ASCII letters, digits, dots, hyphens and
+     *     underscores, beginning with a letter or digit
+     * @param state the class of the state, usually a record
+     * @param requests a sealed interface that permits all of the type's {@linkplain Command commands} and
+     *     {@linkplain Query queries}
+     * @throws IllegalArgumentException if a permitted class is neither a command nor a query, or if a class cannot be
+     *     serialized
      */
     static <S> EntityType<S> of(String name, Class<S> state, Class<?> requests) {
         return Schema.of(name, state, requests);
     }
 
-    /** The type's name. */
+    /** Returns the name of this entity type. */
     String name();
 
-    /** The class of the state. */
+    /** Returns the class of the entities' state. */
     Class<S> stateClass();
 
-    /** Adds tables. */
+    /** Returns a copy of this entity type with the given tables added. */
     EntityType<S> tables(Table<?, ?>... tables);
 
-    /** How many hosts have each shard, as {@link GroupType#replicas}. Default 3. */
+    /**
+     * Returns a copy of this entity type with the given number of replicas per shard. The default is 3.
+     *
+     * @see GroupType#replicas
+     */
     EntityType<S> replicas(int count);
 
-    /** How long a request key is kept at least: from a second to 365 days. Default one day. */
+    /**
+     * Returns a copy of this entity type that retains idempotency keys (request keys) for at least the given time. The
+     * time must be between one second and 365 days. The default is one day.
+     */
     EntityType<S> keepKeys(Duration time);
 
     /**
-     * Declares the shards on a host, and returns the builder.
+     * Registers this entity type and its shards with a host builder.
      *
-     * @param shards their number, which never changes. Each runs one command at a time
+     * @param shards the number of shards, which cannot be changed later. Each shard runs one command at a time
+     * @return the given builder
      */
     default RaftHostBuilder addTo(RaftHostBuilder host, int shards) {
         return host.shards(name(), groupType(), shards);
     }
 
-    /** What {@link #addTo} declares under {@link #name}, for further settings such as {@link GroupType#acceptCodecShape}. */
+    /**
+     * Returns the group type that {@link #addTo} registers for this entity type's shards. Use it to apply further
+     * settings, such as {@link GroupType#acceptCodecShape}, and then register the shards yourself under {@link #name}.
+     */
     default GroupType<?, ?, ?> groupType() {
         return ShardTypes.onDisk(this);
     }

@@ -1,28 +1,30 @@
 package dev.coracle.entities;
 
 /**
- * An entity as a query sees it. Valid only during {@code run}. Later versions may add methods.
+ * The read-only view of an entity that a {@link Query} receives. An instance is valid only during the {@code run}
+ * method that it was passed to. Later versions may add methods.
  *
- * @param <S> the state
+ * @param <S> the type of the entity's state
  */
 public interface EntityView<S> {
-    /** The entity's key. */
+    /** Returns the key that identifies this entity. */
     String key();
 
-    /** Whether it has a state. */
+    /** Returns true if this entity exists, that is, if it has a state. */
     boolean exists();
 
     /**
-     * The state.
+     * Returns this entity's current state.
      *
-     * @throws Refusal {@link Refusal#NOT_FOUND} unless the entity exists
+     * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist
      */
     S state();
 
     /**
-     * This entity's rows of one of its type's {@linkplain EntityType#tables tables}.
+     * Returns this entity's rows in the given table, which must be one of the entity type's
+     * {@linkplain EntityType#tables tables}.
      *
-     * @throws Refusal {@link Refusal#NOT_FOUND} unless the entity exists
+     * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist
      */
     <K, V> Table.View<K, V> table(Table<K, V> table);
 }

@@ -6,23 +6,35 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Refuses a command or a query, with a code for programs and a message for people. Nothing is changed. The caller's future fails with a {@code
- * RaftException} of the kind {@code REFUSED}, in which {@link #in} finds the refusal. A request key keeps it like a result.
+ * Thrown by a command or query to reject the request, for example because a business rule is violated. The command's
+ * changes are rolled back. A refusal has a machine-readable code and a human-readable message.
+ *
+ * <p>The caller's future fails with a {@code RaftException} of kind {@code REFUSED}, from which {@link #in} extracts
+ * the refusal. If the call had an idempotency key, a retry receives the same refusal.
  */
 public final class Refusal extends RuntimeException {
-    /** The entity does not exist. */
+    /** The refusal code for an entity that does not exist. */
     public static final String NOT_FOUND = "not-found";
 
-    /** The entity exists already. */
+    /** The refusal code for an attempt to create an entity that already exists. */
     public static final String EXISTS = "exists";
 
-    /** The entity has had another command with this request key. */
+    /**
+     * The refusal code for an idempotency key (request key) that was already used for a different command on this
+     * entity.
+     */
     public static final String KEY_REUSED = "key-reused";
 
-    /** A refund's reason: the recipient's shards are gone, too many messages wait for it, or an operator has discarded the message. */
+    /**
+     * The code that a compensating command receives if its message could not be delivered: the recipient's shards no
+     * longer exist, too many messages are queued for the recipient, or an operator discarded the message.
+     */
     public static final String UNDELIVERED = "undelivered";
 
-    /** A refund's reason: the recipient's shards were deleted with all their data, perhaps after they had run the message. */
+    /**
+     * The code that a compensating command receives if the recipient's shards were deleted with all their data. The
+     * message may have run before the deletion.
+     */
     public static final String SHARDS_DELETED = "shards-deleted";
 
     private static final long serialVersionUID = 1L;
@@ -30,23 +42,29 @@ public final class Refusal extends RuntimeException {
     private final String code;
 
     /**
-     * Creates a refusal.
+     * Creates a refusal with the given code and message.
      *
-     * @param code 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
-     * @param message of which callers get 500 characters
+     * @param code a machine-readable code: 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning
+     *     with a letter or digit
+     * @param message a human-readable message; callers receive its first 500 characters
      */
     public Refusal(String code, String message) {
         super(Objects.requireNonNull(message, "message"), null, false, false);
         this.code = Texts.name("code", code);
     }
 
-    /** The refusal in what {@code join()}, {@code get()} or a callback hands out; empty for any other failure. */
+    /**
+     * Extracts the refusal from the exception of a failed call.
+     *
+     * @param thrown an exception thrown by a future's {@code join()} or {@code get()}, or passed to a callback
+     * @return the refusal, or an empty optional if the call failed for another reason
+     */
     public static Optional<Refusal> in(Throwable thrown) {
         Throwable cause = RaftException.of(thrown).getCause();
         return cause instanceof Refusal refusal ? Optional.of(refusal) : Optional.empty();
     }
 
-    /** What has happened, for programs. */
+    /** Returns the machine-readable code of this refusal, such as {@link #NOT_FOUND}. */
     public String code() {
         return code;
     }

@@ -4,8 +4,9 @@ import dev.coracle.entities.internal.schema.TableSchema;
 import java.util.Optional;
 
 /**
- * An ordered map of which each entity has its own, for what is too large for its state. A command reads and writes only the rows that it uses.
- * Only {@link #of} makes tables.
+ * The definition of a table: a sorted map that each entity has in addition to its state. Use a table for data that is
+ * too large for the state, because a command reads and writes only the rows that it accesses. Create one with
+ * {@link #of}; do not implement this interface.
  *
  * <pre>{@code
  * static final Table<Long, Booking> BOOKINGS = Table.of("bookings", Long.class, Booking.class);
@@ -13,64 +14,73 @@ import java.util.Optional;
  * List<Booking> older = account.table(BOOKINGS).before(number).last(20).values();
  * }</pre>
  *
- * @param <K> the keys
- * @param <V> the values
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
  */
 public interface Table<K, V> {
     /**
-     * Describes a table.
+     * Defines a table with the given name, key class and value class.
      *
-     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit. It must never change
-     * @param keys {@code Long}, or {@code String} with up to 256 bytes of UTF-8, in the order of those bytes
-     * @param values any class that a component of {@code Codec.records} may have
+     * @param name the table's name, which must never change: 1 to 100 ASCII letters, digits, dots, hyphens and
+     *     underscores, beginning with a letter or digit
+     * @param keys {@code Long.class} or {@code String.class}. String keys have at most 256 bytes in UTF-8, and are
+     *     sorted by those bytes
+     * @param values any class that {@code Codec.records} supports as a field
      */
     static <K, V> Table<K, V> of(String name, Class<K> keys, Class<V> values) {
         return new TableSchema<>(name, keys, values);
     }
 
-    /** The table's name. */
+    /** Returns the name of this table. */
     String name();
 
     /**
-     * One entity's rows, or a range of them. Later versions may add methods.
+     * A read-only view of one entity's rows in a table, or of a key range of those rows. Later versions may add
+     * methods.
      *
-     * @param <K> the keys
-     * @param <V> the values
+     * @param <K> the type of the keys
+     * @param <V> the type of the values
      */
     interface View<K, V> {
-        /** The value at a key. */
+        /** Returns the value for the given key, or an empty optional if this view has no such row. */
         Optional<V> get(K key);
 
-        /** The rows with this key or a greater one. */
+        /** Returns a view of the rows whose keys are greater than or equal to the given key. */
         View<K, V> from(K key);
 
-        /** The rows with greater keys. */
+        /** Returns a view of the rows whose keys are strictly greater than the given key. */
         View<K, V> after(K key);
 
-        /** The rows with this key or a smaller one. */
+        /** Returns a view of the rows whose keys are less than or equal to the given key. */
         View<K, V> upTo(K key);
 
-        /** The rows with smaller keys. */
+        /** Returns a view of the rows whose keys are strictly less than the given key. */
         View<K, V> before(K key);
 
-        /** Reads up to {@code limit} rows, from the smallest key upwards. They may have 4 MiB together. */
+        /**
+         * Returns up to {@code limit} rows in ascending order, starting with the smallest key. The rows of one page are
+         * limited to 4 MiB in total.
+         */
         Page<K, V> first(int limit);
 
-        /** The same from the greatest key downwards. */
+        /**
+         * Returns up to {@code limit} rows in descending order, starting with the greatest key. The rows of one page
+         * are limited to 4 MiB in total.
+         */
         Page<K, V> last(int limit);
     }
 
     /**
-     * One entity's rows, for a command.
+     * A read-write view of one entity's rows in a table, available to commands.
      *
-     * @param <K> the keys
-     * @param <V> the values
+     * @param <K> the type of the keys
+     * @param <V> the type of the values
      */
     interface Rows<K, V> extends View<K, V> {
-        /** Sets the value at a key. */
+        /** Inserts or replaces the row with the given key. */
         void put(K key, V value);
 
-        /** Removes the row of a key, if there is one. */
+        /** Removes the row with the given key, if it exists. */
         void remove(K key);
     }
 }

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs entities in a unit test, without a cluster, files or threads. Codecs, limits, request keys and parking are the real ones. Each request
- * returns when its messages and due timers have run too. Not thread-safe.
+ * An in-memory runtime for unit tests of entities, which needs no cluster, files or threads. Serialization, size
+ * limits, idempotency keys and the parking of failed work behave as in production. Each request returns only after the
+ * messages that it caused, and any due timers, have run. This class is not thread-safe.
  *
  * <pre>{@code
  * TestEntities bank = TestEntities.of(Account.TYPE);
@@ -32,67 +33,92 @@ public final class TestEntities {
         this.shards = shards;
     }
 
-    /** Begins without entities, at the start of 2030 in UTC. Messages to other types come back as {@link Refusal#UNDELIVERED}. */
+    /**
+     * Creates an empty test runtime for the given entity types, with its clock set to 2030-01-01T00:00:00Z. Messages to
+     * any other type are returned to their sender as {@link Refusal#UNDELIVERED}.
+     */
     public static TestEntities of(EntityType<?>... types) {
         return at(Instant.parse("2030-01-01T00:00:00Z"), types);
     }
 
-    /** The same at another time. */
+    /**
+     * Creates an empty test runtime for the given entity types, with its clock set to {@code now}. Messages to any
+     * other type are returned to their sender as {@link Refusal#UNDELIVERED}.
+     */
     public static TestEntities at(Instant now, EntityType<?>... types) {
         return new TestEntities(new LocalShards(now, List.of(types)));
     }
 
-    /** Runs a command. Throws its {@link Refusal}, or a {@link RaftException} for any other failure. */
+    /**
+     * Runs a command on the entity with the given key, and returns the command's result.
+     *
+     * @throws Refusal if the entity refuses the command
+     * @throws RaftException if the command fails for any other reason
+     */
     public <S, R extends @Nullable Object> R call(EntityType<S> type, String key, Command<S, R> command) {
         return resultOf(entities(type).of(key).call(command));
     }
 
-    /** Runs a query, and throws like {@link #call}. */
+    /**
+     * Runs a query on the entity with the given key, and returns the query's result.
+     *
+     * @throws Refusal if the entity refuses the query
+     * @throws RaftException if the query fails for any other reason
+     */
     public <S, R extends @Nullable Object> R query(EntityType<S> type, String key, Query<S, R> query) {
         return resultOf(entities(type).of(key).query(query));
     }
 
-    /** An entity's state; empty if it does not exist. */
+    /** Returns the state of the entity with the given key, or an empty optional if the entity does not exist. */
     public <S> Optional<S> find(EntityType<S> type, String key) {
         return resultOf(entities(type).of(key).find());
     }
 
-    /** The entities of a type, for the code under test. Their futures are done when they are returned. */
+    /**
+     * Returns a client for the entities of the given type, to pass to the code under test. The client's futures are
+     * already complete when they are returned.
+     */
     public <S> Entities<S> entities(EntityType<S> type) {
         return new EntityClient<>(Schema.of(type), shards.router(type.name()), null);
     }
 
-    /** The timers and the parked work of a type. */
+    /** Returns the administrative client for an entity type, with which a test can inspect timers and parked work. */
     public EntityAdmin admin(EntityType<?> type) {
         return new AdminClient(shards.router(type.name()));
     }
 
-    /** All events of a topic so far. */
+    /** Returns all events that have been emitted to the given topic so far. */
     public <T> List<T> events(Topic<T> topic) {
         return shards.events(topic);
     }
 
-    /** The time that commands see. */
+    /** Returns the current simulated time, which commands see as {@link Entity#now}. */
     public Instant now() {
         return shards.now();
     }
 
-    /** Lets time pass. Timers run, parked work is repeated and request keys expire, each at its time. */
+    /**
+     * Advances the simulated clock by the given duration. Timers fire, parked work is retried, and idempotency keys
+     * expire as their times are reached.
+     */
     public void advance(Duration time) {
         shards.advance(time);
     }
 
-    /** Keeps messages from arriving until {@link #releaseMessages}, to test what happens meanwhile. */
+    /**
+     * Suspends the delivery of messages between entities until {@link #releaseMessages} is called. Use it to test what
+     * happens while a message is in flight.
+     */
     public void holdMessages() {
         shards.setHolding(true);
     }
 
-    /** Delivers the messages that were held, and later ones at once. */
+    /** Delivers the messages that {@link #holdMessages} held back, and resumes immediate delivery. */
     public void releaseMessages() {
         shards.setHolding(false);
     }
 
-    /** Sets {@link Entity#requiredApplicationVersion}, which is 0 at first. */
+    /** Sets the value that commands get from {@link Entity#requiredApplicationVersion}. The initial value is 0. */
     public void requireApplicationVersion(int version) {
         shards.require(version);
     }

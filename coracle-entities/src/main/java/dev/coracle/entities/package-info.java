@@ -1,4 +1,7 @@
-/** Entities: keys with a record as their state, whose commands are ordinary Java. Begin with {@link dev.coracle.entities.EntityType}. */
+/**
+ * Entities: durable, replicated objects that have a key and a state, and are changed by transactional commands written
+ * in ordinary Java. Start with {@link dev.coracle.entities.EntityType}.
+ */
 @NullMarked
 package dev.coracle.entities;
 

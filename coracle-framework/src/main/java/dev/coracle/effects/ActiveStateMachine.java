@@ -6,35 +6,48 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine whose commands have {@link Effects}. It may also be a {@code DiskStateMachine} or a {@code
- * QueryableStateMachine}. It needs the native dialect.
+ * A state machine whose commands can also emit events, schedule timers and send messages through {@link Effects}. An
+ * implementation may also be a {@code DiskStateMachine} or a {@code QueryableStateMachine}. It requires Coracle's
+ * native wire protocol (dialect).
  *
- * <p>An application that has applied commands as a plain {@link StateMachine} must set {@code effectsSince} when it becomes one
- * of these.
+ * <p>If an existing application changes from a plain {@link StateMachine} to this interface, it must set
+ * {@code effectsSince}.
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public interface ActiveStateMachine<C, R extends @Nullable Object> extends StateMachine<C, R> {
-    /** Applies a command by the rules of {@link StateMachine#apply(Object)}. Its effects count only if this method returns. */
+    /**
+     * Applies a committed command and returns its result. The rules of {@link StateMachine#apply(Object)} apply, so
+     * this method must be deterministic. If it throws, the command's effects are discarded.
+     *
+     * @param effects collects the events, timers and messages that the command causes
+     */
     R apply(C command, Effects<C> effects);
 
     /**
-     * Chooses the command that this group applies when a recipient has refused one of its messages, such as a refund. Called once
-     * for each such message, and must depend on nothing else. By default there is none, and the message is only logged and counted.
+     * Returns the compensating command, such as a refund, that this group applies when a recipient has refused one of
+     * its messages. This method is called once for each returned message, and its result must depend only on that
+     * message. The default returns an empty optional, in which case the message is only logged and counted.
      */
     default Optional<C> onReturned(Returned message) {
         return Optional.empty();
     }
 
-    /** Members do not call this method. */
+    /**
+     * Throws {@link UnsupportedOperationException}, because an active state machine needs the {@link Effects} of each
+     * command. Coracle does not call this overload.
+     */
     @Override
     default R apply(C command) {
         throw new UnsupportedOperationException(
                 "an ActiveStateMachine needs the effects of each command: pass on the EntryInfo, or use RecordingEffects in a test");
     }
 
-    /** Takes the effects from the entry, so that a wrapper of this machine need not know them. */
+    /**
+     * Applies a command with the {@link Effects} that the log entry carries. This lets a wrapper delegate to this state
+     * machine without knowing about effects.
+     */
     @Override
     @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
     default R apply(C command, EntryInfo entry) {

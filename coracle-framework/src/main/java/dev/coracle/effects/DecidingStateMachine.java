@@ -5,119 +5,172 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine whose commands only its own leader proposes. Clients make <em>calls</em> with {@code RaftClient.call}, which are not logged. The
- * leader decides what they change, and logs that as one command. This is for libraries, such as the one for entities.
+ * A state machine whose leader executes client requests and replicates only the resulting changes. For Coracle's own
+ * modules; applications do not need this interface.
  *
- * <p>A command may be applied after that of another leader, so it must name the state that it was decided on. If that is outdated, {@code apply}
- * throws a {@code CommandRefusedException}, and the calls are made again. Messages reach {@code apply} as usual, which should only store them.
+ * <p>Clients send <em>calls</em> with {@code RaftClient.call}, and calls are not written to the log. The leader
+ * computes the changes for a batch of calls, and proposes them as one command.
  *
- * @param <C> the commands, calls and messages
- * @param <R> the answers
+ * <p>A command of another leader may be applied first, so each command must identify the state that it was computed
+ * from. If that state is outdated, {@code apply} throws a {@code CommandRefusedException}, and the calls are retried.
+ * Messages from other groups are passed to {@code apply} as usual, which should only store them.
+ *
+ * @param <C> the type of the commands, calls and messages
+ * @param <R> the type of the responses
  */
 public interface DecidingStateMachine<C, R extends @Nullable Object> extends ActiveStateMachine<C, R> {
-    /** How a call travels. */
+    /**
+     * Determines how a client's call is routed, retried and authorized. For Coracle's own modules; applications do not
+     * need this type.
+     */
     enum Mode {
-        /** It is never repeated after an unknown outcome. */
+        /** A call that is never retried if its outcome is unknown. */
         SINGLE,
-        /** The machine recognizes a repetition, and refuses it if it has refused the first. It is repeated by the rules for queries. */
+        /**
+         * An idempotent call, which is retried like a query. The state machine detects duplicates, and refuses a
+         * duplicate if it refused the original call.
+         */
         REPEATABLE,
-        /** Like {@link #SINGLE}, and it needs the role of an administrator. */
+        /**
+         * A call that requires the administrator role. Like a {@link #SINGLE} call, it is never retried if its outcome
+         * is unknown.
+         */
         ADMINISTRATION,
-        /** It goes to the machine as a {@code QueryableStateMachine}, and needs no command. */
+        /**
+         * A read-only call, which is handled by the state machine's {@code QueryableStateMachine} interface and writes
+         * nothing to the log.
+         */
         QUERY
     }
 
     /**
-     * A client's call. It must be answered or refused before the next is taken.
+     * A pending client request on the leader. The state machine must respond to it or refuse it before taking the next
+     * call. For Coracle's own modules; applications do not need this interface.
      *
-     * @param <C> the request
-     * @param <R> the answer
+     * @param <C> the type of the request
+     * @param <R> the type of the response
      */
     interface Call<C, R extends @Nullable Object> {
-        /** What the client has sent. */
+        /** Returns the request that the client sent. */
         C request();
 
-        /** Whether it came as {@link Mode#ADMINISTRATION}. */
+        /**
+         * Returns true if the client sent this call with {@link Mode#ADMINISTRATION}, which requires the administrator
+         * role.
+         */
         boolean isAdministration();
 
-        /** Sets what the caller gets once this turn's command is applied. */
+        /** Sets the response, which the caller receives after the command for the current batch has been applied. */
         void answer(R answer);
 
-        /** Tells the caller that nothing was done, since the group has no room for the call's effects. */
+        /**
+         * Rejects this call without any change, because the group has no capacity left for the call's events and
+         * messages.
+         */
         void refuseAsFull();
     }
 
     /**
-     * What the leader knows during one call of {@link #decide}.
+     * The context of one invocation of {@link #decide}, in which the leader processes one batch of calls, timers and
+     * messages. For Coracle's own modules; applications do not need this interface.
      *
-     * @param <C> the requests
-     * @param <R> the answers
+     * @param <C> the type of the requests
+     * @param <R> the type of the responses
      */
     interface Turn<C, R extends @Nullable Object> {
-        /** Takes the call that has waited longest. */
+        /** Removes and returns the oldest pending call, or returns an empty optional if there is none. */
         Optional<Call<C, R>> nextCall();
 
-        /** The term in which this member leads. */
+        /** Returns the Raft term in which this member is the leader. */
         long term();
 
-        /** The time at the beginning of the turn, checked against the clocks of the others. */
+        /**
+         * Returns the time at which this batch started. The leader's clock is checked against the clocks of the other
+         * members.
+         */
         Instant now();
 
-        /** The version of the application that the cluster requires. */
+        /** Returns the minimum application version that the cluster requires. */
         int requiredApplicationVersion();
 
-        /** Whether the machine should return, since the turn has had its time. */
+        /** Returns true if this batch has used up its time budget, so that {@code decide} should return. */
         boolean isOver();
 
         /**
-         * Whether timers and messages must wait. Either the group is a copy that awaits {@link EffectsControl#releasePublishers}, or this member
-         * hands its leadership over after this turn's command.
+         * Returns true if timers and messages must not run in this batch. Either the group is a restored copy that is
+         * waiting for {@link EffectsControl#releasePublishers}, or this member will transfer its leadership after the
+         * batch.
          */
         boolean isHeld();
 
-        /** How many bytes of events and messages the group has room for. The machine must keep to that: no command is refused for it. */
+        /**
+         * Returns the group's remaining capacity for events and messages, in bytes. The state machine must respect this
+         * limit itself, because a command that exceeds it is not refused.
+         */
         long roomBytes();
 
-        /** Whether the {@link #receivedBytes} have reached their limit, so that only those messages should cause further ones. */
+        /**
+         * Returns true if the backlog of received messages ({@link #receivedBytes}) has reached its limit. Only the
+         * commands in that backlog should then send new messages.
+         */
         boolean hasReceivedTooMuch();
 
-        /** The part of the replicas whose machines have responded in the last seconds, from 0 to 1. They are asked only when this is called. */
+        /**
+         * Returns the fraction of replicas, from 0 to 1, whose state machines have responded in the last few seconds.
+         * The replicas are probed only when this method is called.
+         */
         double respondingPart();
 
         /**
-         * Whether this member may now run what could end its process. The replicas get that time one after another, every few seconds, so groups
-         * on the same hosts risk one host at once. If so, {@link #respondingPart} has just been measured.
+         * Returns true if this member may now run a command that is suspected of crashing the process. Hosts take turns
+         * every few seconds, so that groups on the same hosts put only one host at risk at a time. If the result is
+         * true, {@link #respondingPart} has just been measured.
          */
         boolean isTimeForRisks();
 
-        /** Asks for another turn at a time, unless one comes before. */
+        /**
+         * Requests that {@code decide} be called again at the given time, unless it is called earlier for another
+         * reason.
+         */
         void wakeAt(Instant time);
     }
 
     /**
-     * The work that the machine keeps in its own state.
+     * Counts of the pending work that a state machine stores in its own state, for status reports. For Coracle's own
+     * modules; applications do not need this type.
      *
      * @param timers the number of pending timers
-     * @param firstTimerMillis since the epoch; no timer is due before, except parked ones. A turn after that time moves it on
-     * @param keys the number of request keys
-     * @param parked as {@link EffectsStatus#parked}
-     * @param waitingMessages as {@link EffectsStatus#waitingMessages}
+     * @param firstTimerMillis a lower bound for the due time of all timers that are not parked, in milliseconds since
+     *     the epoch. A batch that runs after this time advances the bound
+     * @param keys the number of stored idempotency keys
+     * @param parked the number of failed timers and messages, reported as {@link EffectsStatus#parked}
+     * @param waitingMessages the number of received messages that have not run yet, reported as
+     *     {@link EffectsStatus#waitingMessages}
      */
     record StoredWork(long timers, long firstTimerMillis, long keys, long parked, long waitingMessages) {
-        /** Nothing is stored. */
+        /** The counts of a state machine that has no pending work. */
         public static final StoredWork NONE = new StoredWork(0, Long.MAX_VALUE, 0, 0, 0);
     }
 
     /**
-     * Chooses the next command, without changing the state. There must be one if a call was answered. Runs on the leader's applier, when no
-     * earlier command is in flight: after an election, a command, a call or a message, and from time to time while the group is full or held.
-     * What it throws stops the replica.
+     * Processes a batch of calls and returns the command to propose, without changing the state. The result must be
+     * present if the batch responded to any call. For Coracle's own modules; applications do not need this method.
+     *
+     * <p>The leader calls this method on its apply thread when no earlier command is in flight: after an election, a
+     * command, a call or a message, and periodically while the group is full or its timers and messages are on hold. An
+     * exception stops the replica.
      */
     Optional<C> decide(Turn<C, R> turn);
 
-    /** The size of the stored messages that wait for a turn. It counts in how full the group is for its senders. Any thread may call. */
+    /**
+     * Returns the total size of the received messages that have not run yet, which counts toward the backpressure on
+     * senders. May be called from any thread. For Coracle's own modules; applications do not need this method.
+     */
     long receivedBytes();
 
-    /** What the group's {@link EffectsStatus} must count too. Any thread may call. */
+    /**
+     * Returns the counts of pending work to include in the group's {@link EffectsStatus}. May be called from any
+     * thread. For Coracle's own modules; applications do not need this method.
+     */
     StoredWork storedWork();
 }

@@ -5,22 +5,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The place of an effect in its group's log. Later effects have greater ids, also after a restore.
+ * Identifies an effect, such as an event or a message, by its position in the group's log. Later effects have greater
+ * IDs, even after a restore from a backup.
  *
- * @param term the term of the command's entry
- * @param index the index of that entry
- * @param position rises among the events of that command, and among its messages
+ * @param term the term of the log entry whose command caused the effect
+ * @param index the index of that log entry
+ * @param position orders the events of one command, and likewise its messages
  */
 public record EffectId(long term, long index, int position) implements Comparable<EffectId> {
-    /** Less than the id of any effect. */
+    /** A sentinel ID that is less than the ID of any effect. */
     public static final EffectId NONE = new EffectId(0, 0, 0);
 
     private static final Pattern TEXT = Pattern.compile("(\\p{XDigit}{1,16})-(\\p{XDigit}{1,16})-(\\p{XDigit}{1,8})");
 
     /**
-     * Reads what {@link #toString} wrote. Leading zeros may be left out.
+     * Parses an effect ID in the format of {@link #toString}. Leading zeros may be omitted.
      *
-     * @throws IllegalArgumentException if the text is no id
+     * @throws IllegalArgumentException if the string is not a valid effect ID
      */
     public static EffectId parse(String text) {
         Matcher parts = TEXT.matcher(text.strip());
@@ -34,7 +35,7 @@ public record EffectId(long term, long index, int position) implements Comparabl
                 Integer.parseUnsignedInt(parts.group(3), 16));
     }
 
-    /** Whether this effect came later than another one of its group. */
+    /** Returns true if this effect occurred after the given effect of the same group. */
     public boolean isAfter(EffectId other) {
         return compareTo(other) > 0;
     }
@@ -49,7 +50,7 @@ public record EffectId(long term, long index, int position) implements Comparabl
                 : Integer.compareUnsigned(position, other.position);
     }
 
-    /** Returns 42 ASCII characters, whose alphabetical order is that of the ids. */
+    /** Returns this ID as a string of 42 ASCII characters. The strings sort in the same order as the IDs. */
     @Override
     public String toString() {
         HexFormat hex = HexFormat.of();

@@ -4,51 +4,65 @@ import dev.coracle.EntryInfo;
 import java.time.Instant;
 
 /**
- * What one command causes beside the change of the state. Effects are replicated with the state, and the leader carries them out
- * afterwards. Values are encoded at the call. Valid only during {@link ActiveStateMachine#apply(Object, Effects)}.
+ * Lets a command emit events, schedule timers and send messages, in addition to changing the state. These effects are
+ * replicated atomically with the state change, and the leader carries them out afterward, as in a transactional outbox.
  *
- * @param <C> the commands of this group
+ * <p>Values are serialized as soon as they are passed in. An instance is valid only during
+ * {@link ActiveStateMachine#apply(Object, Effects)}.
+ *
+ * @param <C> the type of this group's commands
  */
 public interface Effects<C> {
-    /** The largest message. A larger one is {@linkplain ActiveStateMachine#onReturned returned} without being sent. */
+    /**
+     * The maximum size of a message, in bytes. A larger message is {@linkplain ActiveStateMachine#onReturned returned}
+     * to its sender without being sent.
+     */
     int MAX_MESSAGE_BYTES = 64 << 10;
 
-    /** The command's entry in the log. */
+    /** Returns information about the log entry of the current command. */
     EntryInfo entry();
 
-    /** The {@linkplain EntryInfo#time time of the entry}. For the command of a timer, it is never before the timer's time. */
+    /**
+     * Returns the {@linkplain EntryInfo#time timestamp} of the current command's log entry, which is the same on all
+     * members. In a timer's command, the result is never earlier than the timer's due time.
+     */
     default Instant now() {
         return entry().time().orElse(Instant.EPOCH);
     }
 
     /**
-     * Whether effects count. False only for an application with {@code effectsSince}, until all its members have that version; its
-     * effects are dropped until then.
+     * Returns true if effects are enabled. They are disabled, and are discarded, only while an application that sets
+     * {@code effectsSince} is waiting for all members to reach that version.
      */
     boolean areActive();
 
-    /** Hands an event to the topic's {@link Publisher}: at least once, and in the order of this group's events of that topic. */
+    /**
+     * Emits an event, which the leader later passes to the topic's {@link Publisher}. Events are published at least
+     * once, in the order in which this group emitted them to the topic.
+     */
     <T> void emit(Topic<T> topic, T event);
 
     /**
-     * Applies a command in this group exactly once, when the leader's clock has reached a time. It replaces a pending timer of
-     * the same name. Timers fire in the order of their times, and those of one millisecond in the order of scheduling.
+     * Schedules a timer that applies a command in this group exactly once, when the leader's clock reaches the given
+     * time. A pending timer with the same name is replaced. Timers fire in the order of their due times; timers that
+     * are due in the same millisecond fire in the order in which they were scheduled.
      */
     void schedule(String name, Instant time, C command);
 
-    /** Cancels the pending timer of a name, if there is one. */
+    /** Cancels the pending timer with the given name. Does nothing if there is no such timer. */
     void cancel(String name);
 
     /**
-     * Applies a command in another group of the same hosts exactly once, in the order of this group's messages to it. The result is
-     * dropped. If that group refuses the command, or this one is a single {@code Raft},
-     * it is {@linkplain ActiveStateMachine#onReturned returned}.
+     * Sends a command as a one-way message to another group in the same cluster of hosts. The recipient applies the
+     * command exactly once, in the order in which this group sent messages to it, and the result is ignored. The
+     * message is {@linkplain ActiveStateMachine#onReturned returned} if the recipient refuses it, or if the sender is a
+     * standalone {@code Raft}.
      */
     <T> void send(Recipient<T> recipient, T command);
 
     /**
-     * How many messages of earlier commands a recipient has not confirmed yet; the same on all members. It lets a command be
-     * refused while the recipient is away.
+     * Returns the number of messages from earlier commands that the given recipient has not acknowledged yet. The
+     * number is the same on all members, so a command can use it to refuse new work while the recipient is unavailable.
      */
     long backlog(Recipient<?> recipient);
 }

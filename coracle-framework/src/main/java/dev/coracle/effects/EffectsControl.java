@@ -6,40 +6,63 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator can do about the effects of one group. Each request goes to its leader, may be repeated, and fails with a
- * {@link RaftException}.
+ * Administrative operations on the pending events, timers and messages of one group. Each request is sent to the
+ * group's leader and is safe to retry. Failed futures complete with a {@link RaftException}.
  */
 public interface EffectsControl {
-    /** Asks what is pending, and why. */
+    /**
+     * Queries the group's pending events, timers and messages, and the reasons for any delay.
+     *
+     * @return a future that completes with the leader's status
+     */
     CompletableFuture<EffectsStatus> status();
 
-    /** Lists the timers that are due next, in their order: up to {@code limit}, which must be from 1 to 1,000. Those of entities are left out. */
+    /**
+     * Lists the group's next timers in the order of their due times. The timers of entities are not included.
+     *
+     * @param limit the maximum number of timers, from 1 to 1,000
+     * @return a future that completes with the pending timers
+     */
     default CompletableFuture<List<PendingTimer>> timers(int limit) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("timers"));
     }
 
-    /** Counts the events that {@link #dropEvents} would discard now. */
+    /**
+     * Counts the pending events of a topic up to and including the given ID, as a dry run of {@link #dropEvents}.
+     *
+     * @return a future that completes with the number of events that would be discarded
+     */
     default CompletableFuture<Long> countEvents(String topic, EffectId upTo) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("countEvents"));
     }
 
     /**
-     * Lets a cluster that was restored or recovered publish its events. A group that was restored under another name also fires its timers
-     * and sends its messages from then on. Does nothing in another cluster.
+     * Resumes the publishing of events, which is suspended after a cluster has been restored from a backup or
+     * recovered. A group that was restored under another name also resumes its timers and messages. Has no effect on
+     * any other cluster.
+     *
+     * @return a future that completes when publishing has been enabled
      */
     CompletableFuture<@Nullable Void> releasePublishers();
 
-    /** Discards the pending events of a topic up to and including an id. A batch that is on its way may still arrive. */
+    /**
+     * Discards the pending events of a topic up to and including the given ID. A batch that is already being published
+     * may still arrive.
+     *
+     * @return a future that completes when the events have been discarded
+     */
     CompletableFuture<@Nullable Void> dropEvents(String topic, EffectId upTo);
 
     /**
-     * Continues the messages to a group that disagrees about the last one, as groups do that were restored from different
-     * moments. What lies between those moments stays lost, or stays applied without its cause. Refused unless there
-     * is such a gap.
+     * Accepts a {@link Gap} in the messages to another group, so that delivery resumes. A gap arises when sender and
+     * recipient were restored from different points in time. Messages in the gap stay lost, or stay applied although
+     * the sender no longer has the commands that sent them.
      *
-     * <p>A restored group also waits for a recipient that was deleted. This call then has its messages returned.
+     * <p>A restored group also waits for a recipient that has been deleted. In that case, this method causes the
+     * waiting messages to be returned to the sender.
      *
-     * @param group the recipient, such as {@code accounts/3}
+     * @param group the name of the recipient, such as {@code accounts/3}
+     * @return a future that completes when the gap has been accepted, or fails if there is no such gap
      */
     CompletableFuture<@Nullable Void> acceptGap(String group);
 }

@@ -5,22 +5,27 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The pending effects of a group, as one member has them. Later versions may add components: use the accessors.
+ * One member's view of a group's pending events, timers and messages. Later versions may add record components, so use
+ * the accessors rather than the constructor or record patterns.
  *
- * @param active whether the effects of commands {@linkplain Effects#areActive count}
- * @param publishersHeld whether events wait for {@link EffectsControl#releasePublishers}, since the cluster was restored
- * @param backlogs the topics and recipients for which something is pending
+ * @param active whether effects are {@linkplain Effects#areActive enabled}
+ * @param publishersHeld whether publishing is suspended until {@link EffectsControl#releasePublishers}, because the
+ *     cluster was restored
+ * @param backlogs the topics and recipients that have pending events or messages
  * @param timers the number of pending timers
- * @param overdue for how long the first timer has been due; zero if none is
- * @param keys the number of {@linkplain Once keys} that are kept, some of which may have expired
- * @param returned how many of this group's messages have ever been returned
- * @param usage the memory of the backlogs, the timers and the keys against their limits; empty if the group uses none of them
- * @param copyHeld whether timers and messages wait for the release too, since the group was restored under another name
- * @param recorded whether the log records the effects, by which a changed application is detected. That needs level 8
- * @param refusedTimers how many commands of timers the member has refused since its start
+ * @param overdue how long the earliest timer has been overdue, or zero if no timer is due
+ * @param keys the number of stored {@linkplain Once idempotency keys}, some of which may have expired
+ * @param returned the total number of this group's messages that have been returned to it
+ * @param usage the memory usage and limits of the backlogs, timers and idempotency keys; empty if the group uses none
+ *     of them
+ * @param copyHeld whether timers and messages are suspended too, because the group was restored under another name
+ * @param recorded whether effects are recorded in the log, so that a change in the application's behavior is detected.
+ *     This requires format level 8
+ * @param refusedTimers the number of timer commands that were refused since this member started
  * @param gaps the gaps that the leader has found in this group's messages; empty on followers
- * @param parked how many timers and messages of entities have failed, and wait to be repeated
- * @param waitingMessages how many received messages of entities wait for their turn, or behind a parked one
+ * @param parked the number of entity timers and messages that have failed and are waiting for a retry
+ * @param waitingMessages the number of received entity messages that have not run yet, including those blocked behind a
+ *     parked message
  */
 public record EffectsStatus(
         boolean active,
@@ -37,36 +42,40 @@ public record EffectsStatus(
         List<Gap> gaps,
         long parked,
         long waitingMessages) {
-    /** What a backlog consists of. */
+    /** Distinguishes a backlog of events from a backlog of messages. */
     public enum Kind {
-        /** The events of a topic. */
+        /** A backlog of events that are waiting to be published to a topic. */
         EVENTS,
-        /** The messages to a group. */
+        /** A backlog of messages that are waiting to be delivered to another group. */
         MESSAGES
     }
 
     /**
-     * The effects that a topic's publisher or a recipient has not confirmed yet.
+     * The events of one topic, or the messages to one group, that have not been acknowledged yet.
      *
-     * @param kind what they are
-     * @param name the name of the topic or of the group
-     * @param count their number, at least 1
-     * @param age the time since the command of the oldest
-     * @param oldest the id of the oldest
-     * @param newest the id of the newest
-     * @param problem why the last try has failed, or that it takes long; otherwise empty, as it is on followers
+     * @param kind whether the backlog contains events or messages
+     * @param name the name of the topic or of the receiving group
+     * @param count the number of events or messages, at least 1
+     * @param age the time since the command that caused the oldest one
+     * @param oldest the ID of the oldest event or message
+     * @param newest the ID of the newest event or message
+     * @param problem why the last attempt failed, or a note that it is slow; empty if there is no problem, and on
+     *     followers
      */
     public record Backlog(
             Kind kind, String name, long count, Duration age, EffectId oldest, EffectId newest, String problem) {}
 
-    /** Copies the lists. */
+    /** Creates a status with unmodifiable copies of the lists. */
     public EffectsStatus {
         backlogs = List.copyOf(backlogs);
         usage = List.copyOf(usage);
         gaps = List.copyOf(gaps);
     }
 
-    /** The status of a member of level 7. */
+    /**
+     * Creates a status with only the components that a member at format level 7 reports. The other components are
+     * false, zero or empty.
+     */
     public EffectsStatus(
             boolean active,
             boolean publishersHeld,

@@ -3,13 +3,15 @@ package dev.coracle.effects;
 import java.time.Instant;
 
 /**
- * An event as its {@link Publisher} gets it. A receiver drops repetitions by keeping the greatest id for each source and topic.
+ * An emitted event with its metadata, as passed to a {@link Publisher}. Events are delivered at least once. A consumer
+ * can detect duplicates by storing the greatest ID that it has seen for each source and topic.
  *
- * @param source identifies the group that has emitted it, in 16 hexadecimal digits. A restore under the same name keeps it
- * @param group the name of that group; empty for a single {@code Raft}
- * @param id the same in each repetition, and greater for each later event of that source
- * @param time the {@linkplain Effects#now time} of its command
- * @param value what the command has emitted
- * @param <T> the type of the topic
+ * @param source 16 hexadecimal digits that identify the emitting group. The source does not change when the group is
+ *     restored under the same name
+ * @param group the name of the emitting group, or an empty string for a standalone {@code Raft}
+ * @param id the event's ID, which is the same in every redelivery and increases with each event of the source
+ * @param time the {@linkplain Effects#now time} of the command that emitted the event
+ * @param value the emitted value
+ * @param <T> the type of the value
  */
 public record Event<T>(String source, String group, EffectId id, Instant time, T value) {}

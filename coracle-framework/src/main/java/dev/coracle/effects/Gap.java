@@ -3,7 +3,10 @@ package dev.coracle.effects;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Two groups that disagree about the messages between them after a restore or a recovery. Further messages wait. */
+/**
+ * A mismatch between the messages that one group has delivered and those that another group has received, caused by a
+ * restore or a recovery. Further messages between the two groups wait until an operator accepts the gap.
+ */
 public final class Gap {
     private final String sender;
     private final String recipient;
@@ -11,7 +14,7 @@ public final class Gap {
     private final EffectId received;
     private final String text;
 
-    /** Coracle creates these; tests may too. */
+    /** Creates a description of a gap. Applications need this constructor only in tests. */
     public Gap(String sender, String recipient, EffectId delivered, EffectId received, String text) {
         this.sender = sender;
         this.recipient = recipient;
@@ -20,27 +23,33 @@ public final class Gap {
         this.text = text;
     }
 
-    /** The group that sends. */
+    /** Returns the name of the sending group. */
     public String sender() {
         return sender;
     }
 
-    /** The group that receives, such as {@code accounts/3}. */
+    /** Returns the name of the receiving group, such as {@code accounts/3}. */
     public String recipient() {
         return recipient;
     }
 
-    /** The last message that the sender takes for delivered; {@link EffectId#NONE} if there is none. */
+    /**
+     * Returns the ID of the last message that the sender considers delivered, or {@link EffectId#NONE} if there is
+     * none.
+     */
     public EffectId delivered() {
         return delivered;
     }
 
-    /** The last message that the recipient has; {@link EffectId#NONE} if it has none, or is gone. */
+    /**
+     * Returns the ID of the last message that the recipient has received, or {@link EffectId#NONE} if it has received
+     * none or no longer exists.
+     */
     public EffectId received() {
         return received;
     }
 
-    /** What is missing and what to do, for people. */
+    /** Returns a human-readable description of what is missing and how to resolve the gap. */
     public String text() {
         return text;
     }

@@ -5,37 +5,45 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The result of comparing all senders and recipients of hosts. */
+/**
+ * The result of checking all groups in a cluster of hosts for {@linkplain Gap gaps} in the messages between them,
+ * typically after a restore.
+ */
 public final class GapReport {
     private final List<Gap> gaps;
     private final Map<String, String> problems;
     private final boolean hasGoneGroups;
 
-    /** Coracle creates these; tests may too. */
+    /** Creates a report. Applications need this constructor only in tests. */
     public GapReport(List<Gap> gaps, Map<String, String> problems, boolean hasGoneGroups) {
         this.hasGoneGroups = hasGoneGroups;
         this.gaps = List.copyOf(gaps);
         this.problems = Collections.unmodifiableMap(new TreeMap<>(problems));
     }
 
-    /** The gaps that were found, or accepted. */
+    /** Returns the message gaps that were found or accepted. */
     public List<Gap> gaps() {
         return gaps;
     }
 
-    /** The groups that may have further gaps, each with the reason why that is not settled. */
+    /**
+     * Returns the groups that could not be checked completely and may have further gaps, as a map from group name to
+     * reason.
+     */
     public Map<String, String> problems() {
         return problems;
     }
 
-    /** The groups that have {@link #problems}. */
+    /**
+     * Returns the names of the groups that could not be checked completely, which are the keys of {@link #problems}.
+     */
     public List<String> unanswered() {
         return List.copyOf(problems.keySet());
     }
 
     /**
-     * Whether groups have been deleted, or replaced by copies. A restore or a recovery may then have lost messages that were exchanged with those,
-     * and no gap shows that. This includes a deleted group that was restored.
+     * Returns true if any group has been deleted or replaced by a restored copy, even if a deleted group was later
+     * restored. A restore or recovery may then have lost messages to or from those groups without a gap being reported.
      */
     public boolean hasGoneGroups() {
         return hasGoneGroups;

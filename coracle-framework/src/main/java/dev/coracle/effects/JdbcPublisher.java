@@ -13,31 +13,32 @@ import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
 /**
- * A publisher that stores each event exactly once in a database, also while an old and a new leader publish at the same time. It
- * keeps the last id of each source in the transaction of the application's statements, in a table that the application creates for
- * each topic:
+ * A publisher that writes each event to a database exactly once, even while an old and a new leader are publishing
+ * concurrently. It skips duplicates by storing the last event ID of each source in the same transaction as the
+ * application's statements. The application creates one table for those IDs per topic:
  *
  * <pre>{@code
  * CREATE TABLE payment_sources (source VARCHAR(16) NOT NULL PRIMARY KEY, last_id VARCHAR(100))
  * }</pre>
  *
- * <p>It adds the rows itself. One of them names the topic, so that a second topic is refused. On the module path, the application
- * must require {@code java.sql}.
+ * <p>The publisher inserts the rows itself. One row records the topic's name, so that an attempt to use the table for a
+ * second topic fails. On the module path, the application must require {@code java.sql}.
  *
- * @param <T> the type of the topic
+ * @param <T> the type of the events
  */
 public final class JdbcPublisher<T> implements Publisher<T> {
     /**
-     * The application's statements.
+     * The application's callback that writes events to the database within the publisher's transaction.
      *
-     * @param <T> the type of the topic
+     * @param <T> the type of the events
      */
     @FunctionalInterface
     public interface Writer<T> {
         /**
-         * Writes events through this connection. It must let failures pass, and must not commit, roll back or close.
+         * Writes the events using the given connection. This method must propagate exceptions, and must not commit,
+         * roll back or close the connection.
          *
-         * @param events at least one, all of one source and in their order; the database has none of them
+         * @param events one or more events from a single source, in order, none of which has been written before
          */
         void write(Connection connection, List<Event<T>> events) throws SQLException;
     }
@@ -53,22 +54,24 @@ public final class JdbcPublisher<T> implements Publisher<T> {
     }
 
     /**
-     * A publisher that takes a connection for each batch, and commits it.
+     * Creates a publisher that obtains a connection from the data source for each batch of events, and commits the
+     * batch as one transaction.
      *
-     * @param table the unquoted name of the topic's table, perhaps with its schema
+     * @param table the unquoted, optionally schema-qualified name of the table that stores the topic's last event IDs
      */
     public static <T> JdbcPublisher<T> of(DataSource database, Topic<T> topic, String table, Writer<T> writer) {
         return new JdbcPublisher<>(database, new SourceTable(table, topic.name()), writer);
     }
 
     /**
-     * Gives the writer those events of a batch that the database does not have. Without auto-commit this is a part of the caller's
-     * transaction, which the caller must commit before its publisher returns. With auto-commit it is a transaction of its own.
+     * Passes the events that the database does not have yet to the writer, using a connection that the caller manages.
+     * If auto-commit is off, the writes join the caller's transaction, which the caller must commit before its
+     * publisher returns. If auto-commit is on, this method runs its own transaction.
      *
-     * <p>Any failure rolls the whole transaction back. If that fails too, the connection is closed.
+     * <p>Any failure rolls back the whole transaction. If the rollback fails too, the connection is closed.
      *
-     * @param connection no other thread may use it meanwhile
-     * @param table the unquoted name of the topic's table, perhaps with its schema
+     * @param connection a connection that no other thread uses during the call
+     * @param table the unquoted, optionally schema-qualified name of the table that stores the topic's last event IDs
      */
     public static <T> void store(
             Connection connection, Topic<T> topic, String table, List<Event<T>> events, Writer<T> writer)
@@ -123,8 +126,8 @@ public final class JdbcPublisher<T> implements Publisher<T> {
         }
         if (!fresh.isEmpty()) {
             writer.write(connection, List.copyOf(fresh));
-            // After the writer: if that has swallowed a failure, PostgreSQL fails this statement, but not always the
-            // commit.
+            // Update the ID after the writer has run. If the writer swallowed an SQL error, PostgreSQL fails this
+            // statement, but does not always fail the commit.
             sources.advance(connection, row, last);
         }
     }
@@ -137,7 +140,7 @@ public final class JdbcPublisher<T> implements Publisher<T> {
             }
         } catch (SQLException | RuntimeException notRolledBack) {
             suppress(failure, notRolledBack);
-            // Any further use could commit half a batch, and with some drivers so does a plain close.
+            // Abort the connection: any further use could commit half a batch, and so does close() with some drivers.
             try (connection) {
                 connection.abort(Runnable::run);
             } catch (SQLException | RuntimeException notClosed) {
@@ -146,7 +149,7 @@ public final class JdbcPublisher<T> implements Publisher<T> {
         }
     }
 
-    /** A broken connection may throw the same object at each call. */
+    /** Adds a suppressed exception, unless a broken connection has thrown the same exception object again. */
     private static void suppress(Throwable failure, Exception later) {
         if (!later.equals(failure)) {
             failure.addSuppressed(later);

@@ -1,8 +1,8 @@
 package dev.coracle.effects;
 
 /**
- * How far a restored or recovered state covers the events of one source. If a receiver has stored an event of that source with a greater
- * id before the restore, the command that emitted it is lost.
+ * The position up to which a restored or recovered state contains the events of one group. If a consumer received an
+ * event with a greater ID from that group before the restore, the command that emitted the event has been lost.
  */
 public final class LastEvent {
     private final String source;
@@ -10,7 +10,7 @@ public final class LastEvent {
     private final EffectId id;
     private final long committedIndex;
 
-    /** Takes the values of the accessors. */
+    /** Creates an instance with the given values. Applications need this constructor only in tests. */
     public LastEvent(String source, String group, EffectId id, long committedIndex) {
         this.committedIndex = committedIndex;
         this.source = source;
@@ -18,30 +18,37 @@ public final class LastEvent {
         this.id = id;
     }
 
-    /** The {@link Event#source} of those events. A group that is restored under another name gets a new one afterwards. */
+    /**
+     * Returns the {@link Event#source} of the group's events before the restore. A group that is restored under another
+     * name gets a new source afterward.
+     */
     public String source() {
         return source;
     }
 
-    /** Their {@link Event#group}; empty for a single {@code Raft}. */
+    /** Returns the name of the group that emitted the events, or an empty string for a standalone {@code Raft}. */
     public String group() {
         return group;
     }
 
-    /** At least the id of the state's last event, and less than that of any later one. No event needs to have it. */
+    /**
+     * Returns the boundary between restored and lost events: restored events have at most this ID, and all later events
+     * have a greater ID. There need not be an event with exactly this ID.
+     */
     public EffectId id() {
         return id;
     }
 
     /**
-     * The last entry that was known to be committed. It is below that of the {@link #id} only for a recovery, which keeps the survivor's whole log.
-     * If a later leader had replaced the entries between, receivers take their events and messages for repetitions.
+     * Returns the index of the last log entry that was known to be committed. It is lower than the index of {@link #id}
+     * only after a recovery, which keeps the surviving member's whole log. If a later leader had replaced the entries
+     * in between, consumers mistake the events and messages of those entries for duplicates.
      */
     public long committedIndex() {
         return committedIndex;
     }
 
-    /** The same in words, for an operator. */
+    /** Returns a description for operators of which events the restored state contains. */
     @Override
     public String toString() {
         return "source " + source + (group.isEmpty() ? "" : " (" + group + ")") + ": the state has its events up to "

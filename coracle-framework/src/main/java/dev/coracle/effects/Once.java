@@ -4,17 +4,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /**
- * A key of the caller's choice with which a command is applied once, whoever repeats it and through whichever member. Within {@code
- * keepKeys}, a repetition gets the first result or refusal, and another command with the same key is refused. Each group has its
- * own keys.
+ * An idempotency key (request key), chosen by the caller, that makes a command apply at most once. It does not matter
+ * which client retries the command, or through which member.
  *
- * @param key 1 to {@value #MAX_BYTES} bytes in UTF-8, such as the header {@code Idempotency-Key} of an HTTP request
+ * <p>For as long as {@code keepKeys} retains the key, a retry receives the original result or refusal, and a different
+ * command with the same key is refused. Keys are scoped to one group.
+ *
+ * @param key 1 to {@value #MAX_BYTES} bytes in UTF-8, such as the {@code Idempotency-Key} header of an HTTP request
  */
 public record Once(String key) {
-    /** The longest key. */
+    /** The maximum length of an idempotency key, in UTF-8 bytes. */
     public static final int MAX_BYTES = 256;
 
-    /** A key breaks the rules. Keys often come from an application's callers, who may be shown the text. */
+    /**
+     * Thrown if an idempotency key is empty, too long or not valid Unicode. The message is safe to show to the
+     * application's users, who often supply the keys.
+     */
     public static final class InvalidKeyException extends IllegalArgumentException {
         private static final long serialVersionUID = 1L;
 
@@ -23,7 +28,11 @@ public record Once(String key) {
         }
     }
 
-    /** Checks the key. */
+    /**
+     * Creates an idempotency key.
+     *
+     * @throws InvalidKeyException if the key is empty, too long or not valid Unicode
+     */
     public Once {
         byte[] bytes = Objects.requireNonNull(key, "key").getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > MAX_BYTES) {
@@ -35,7 +44,11 @@ public record Once(String key) {
         }
     }
 
-    /** Creates a key. */
+    /**
+     * Returns an idempotency key with the given value.
+     *
+     * @throws InvalidKeyException if the key is empty, too long or not valid Unicode
+     */
     public static Once key(String key) {
         return new Once(key);
     }

@@ -6,34 +6,40 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Passes the events of a topic on to another system. The leader of a group calls it with one batch at a time, on a thread that
- * serves only this topic, so it may block. Up to eight groups of a host call it at once, and the others wait.
+ * Publishes the events of one topic to an external system, such as a message broker or a database. The leader of a
+ * group calls the publisher with one batch at a time, on a thread dedicated to the topic, so the publisher may block.
+ * On a host, up to eight groups call it concurrently while the others wait.
  *
- * @param <T> the type of the topic
+ * @param <T> the type of the events
  */
 @FunctionalInterface
 public interface Publisher<T> {
     /**
-     * Publishes events in their order. If this throws or the stage fails, they are repeated after a pause. They may also be
-     * repeated after a change of leader, while the old leader's batch is still on its way.
+     * Publishes a batch of events in order. If this method throws or the returned stage fails, the batch is retried
+     * after a backoff. A new leader may also publish the events again, even while the old leader's batch is still in
+     * flight.
      *
-     * @param events at least one, all of one source
-     * @return completes when the other system has stored all of them
+     * @param events one or more events from a single source
+     * @return a stage that completes when the external system has stored all of the events
      */
     CompletionStage<?> publish(List<Event<T>> events) throws Exception;
 
     /**
-     * A publisher that is done when it returns.
+     * A synchronous publisher, which returns only after the events have been stored. Convert it with
+     * {@link Publisher#blocking}.
      *
-     * @param <T> the type of the topic
+     * @param <T> the type of the events
      */
     @FunctionalInterface
     interface Blocking<T> {
-        /** Returns when the other system has stored all events; otherwise as {@link Publisher#publish}. */
+        /**
+         * Publishes a batch of events, and returns when the external system has stored all of them. Batches are retried
+         * as described for {@link Publisher#publish}.
+         */
         void store(List<Event<T>> events) throws Exception;
     }
 
-    /** Lets a lambda that returns nothing serve as a publisher. */
+    /** Adapts a synchronous function, typically a lambda that returns nothing, to the {@code Publisher} interface. */
     static <T> Publisher<T> blocking(Blocking<T> publisher) {
         Objects.requireNonNull(publisher, "publisher");
         return events -> {

@@ -8,19 +8,26 @@ import java.util.function.ToIntFunction;
 import java.util.zip.CRC32C;
 
 /**
- * A group that messages are {@linkplain Effects#send sent} to. Get one from {@code GroupType.recipient}. For a set of shards,
- * {@link #of(String)} chooses the same shard as {@code Shards.of}.
+ * The address of a group to which messages can be {@linkplain Effects#send sent}. Obtain one from
+ * {@code GroupType.recipient}. For a set of shards, {@link #of(String)} selects the same shard for a key as
+ * {@code Shards.of}.
  *
  * @param name the name of a group or of a set of shards
- * @param type the name of its type; a group of another type returns the messages
- * @param commands the codec of that type
- * @param commandVersion the application version that a command needs; its message waits until all hosts have it
- * @param keyHash the unsigned CRC32C of the key that chooses the shard; -1 without a key
- * @param <C> the commands of the recipient
+ * @param type the name of the expected group type; if the group has another type, messages are returned to the sender
+ * @param commands the codec for the recipient's commands
+ * @param commandVersion returns the application version that a command requires; the message waits until all hosts run
+ *     that version
+ * @param keyHash the unsigned CRC32C of the key that selects the shard, or -1 if there is no key
+ * @param <C> the type of the recipient's commands
  */
 public record Recipient<C>(
         String name, String type, Codec<C> commands, ToIntFunction<? super C> commandVersion, long keyHash) {
-    /** Checks the names. */
+    /**
+     * Creates a recipient.
+     *
+     * @throws IllegalArgumentException if a name is invalid, or {@code keyHash} is neither -1 nor an unsigned 32-bit
+     *     number
+     */
     public Recipient {
         GroupNames.require("recipient", name);
         GroupNames.require("type", type);
@@ -29,17 +36,20 @@ public record Recipient<C>(
         }
     }
 
-    /** The shard of a key, whose bytes are its UTF-8. */
+    /** Returns the recipient for the shard that owns the given key. The key is hashed as UTF-8. */
     public Recipient<C> of(String key) {
         return of(key.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The shard of a key, which has eight bytes, the most significant first. */
+    /**
+     * Returns the recipient for the shard that owns the given key. The key is hashed as eight bytes in big-endian
+     * order.
+     */
     public Recipient<C> of(long key) {
         return of(ByteBuffer.allocate(Long.BYTES).putLong(key).array());
     }
 
-    /** The shard of a key. */
+    /** Returns the recipient for the shard that owns the given binary key. */
     public Recipient<C> of(byte[] key) {
         CRC32C checksum = new CRC32C();
         checksum.update(key);

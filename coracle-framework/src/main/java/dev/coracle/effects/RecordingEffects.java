@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Effects for a unit test without a cluster. Use one for any number of commands. Events and messages pass through their codecs, as they do in a
- * member. Unlike there, the effects of a command that throws are kept.
+ * An implementation of {@link Effects} that records events, timers and messages, for unit tests without a cluster. One
+ * instance can be used for any number of commands. Events and messages pass through their codecs, as in production.
+ * Unlike in production, the effects of a command that throws are not discarded.
  *
  * <pre>{@code
  * var effects = new RecordingEffects<Command>(Instant.parse("2030-01-01T00:00:00Z"));
@@ -27,20 +28,23 @@ import org.jspecify.annotations.Nullable;
  * assertEquals(List.of(new Expired("ann", 500)), effects.events(BOOKINGS));
  * }</pre>
  *
- * @param <C> the commands of the machine
+ * @param <C> the type of the state machine's commands
  */
 public final class RecordingEffects<C> implements Effects<C> {
     /**
-     * A pending timer.
+     * A recorded timer that has not fired yet.
      *
-     * @param time when it is due
-     * @param command what it applies
-     * @param <C> the commands of the machine
+     * @param time the time at which the timer is due
+     * @param command the command that the timer applies
+     * @param <C> the type of the state machine's commands
      */
     public record Timer<C>(Instant time, C command) {}
 
     private record Sent(Recipient<?> recipient, Object command) {
-        /** A recipient without a key stands for all its shards. */
+        /**
+         * Checks whether this message was sent to the given recipient. A recipient without a key matches all its
+         * shards.
+         */
         boolean isFor(Recipient<?> wanted) {
             return recipient.name().equals(wanted.name())
                     && (wanted.keyHash() < 0 || wanted.keyHash() == recipient.keyHash());
@@ -50,31 +54,34 @@ public final class RecordingEffects<C> implements Effects<C> {
     private final Map<String, List<Object>> events = new HashMap<>();
     private final List<Sent> messages = new ArrayList<>();
 
-    /** In the order of scheduling. */
+    /** The pending timers by name, in the order in which they were scheduled. */
     private final Map<String, Timer<C>> timers = new LinkedHashMap<>();
 
     private Instant now;
     private long index = 1;
     private int applicationVersion;
 
-    /** Begins at a time. */
+    /** Creates an empty recorder whose simulated clock starts at the given time. */
     public RecordingEffects(Instant now) {
         this.now = now;
     }
 
-    /** Sets the {@link EntryInfo#requiredApplicationVersion} of the commands that follow. It is 0 at first. */
+    /** Sets the {@link EntryInfo#requiredApplicationVersion} that subsequent commands see. The initial value is 0. */
     public void requireApplicationVersion(int version) {
         applicationVersion = version;
     }
 
-    /** The events of a topic so far. */
-    @SuppressWarnings("unchecked") // The name of a topic stands for its type.
+    /** Returns all events that have been emitted to the given topic so far. */
+    @SuppressWarnings("unchecked") // Safe, because a topic's name determines its event type.
     public <T> List<T> events(Topic<T> topic) {
         return (List<T>) List.copyOf(events.getOrDefault(topic.name(), List.of()));
     }
 
-    /** The messages so far to a group, to all shards of a set, or for one key. */
-    @SuppressWarnings("unchecked") // The name of a recipient stands for its type.
+    /**
+     * Returns the recorded, undelivered messages to the given recipient. The recipient may be a single group, a whole
+     * set of shards, or the shard for one key.
+     */
+    @SuppressWarnings("unchecked") // Safe, because a recipient's name determines its command type.
     public <T> List<T> messages(Recipient<T> recipient) {
         return (List<T>) messages.stream()
                 .filter(sent -> sent.isFor(recipient))
@@ -82,12 +89,15 @@ public final class RecordingEffects<C> implements Effects<C> {
                 .toList();
     }
 
-    /** The pending timers by their names. */
+    /** Returns the pending timers, keyed by name. */
     public Map<String, Timer<C>> timers() {
         return Collections.unmodifiableMap(new LinkedHashMap<>(timers));
     }
 
-    /** Lets time pass, and applies the commands of the timers that become due, each at its time. */
+    /**
+     * Advances the simulated clock by the given duration, and applies the command of each timer to the state machine
+     * when its due time is reached.
+     */
     public void advance(Duration duration, ActiveStateMachine<C, ?> machine) {
         Instant end = now.plus(duration);
         for (String name = firstDue(end); name != null; name = firstDue(end)) {
@@ -99,12 +109,13 @@ public final class RecordingEffects<C> implements Effects<C> {
     }
 
     /**
-     * Delivers the {@link #messages} that a recipient has now, in order, and forgets them.
+     * Delivers the currently recorded {@link #messages} for a recipient in order, and removes them from this recorder.
      *
-     * @param receiver applies one, as in {@code command -> depot.apply(command, depotEffects)}
-     * @param sender gets those back that the receiver refuses, and applies the command of its {@code onReturned}
+     * @param receiver applies one message, for example {@code command -> depot.apply(command, depotEffects)}
+     * @param sender the sending state machine. For each message that the receiver refuses, the compensating command
+     *     from its {@code onReturned} is applied to it
      */
-    @SuppressWarnings("unchecked") // The name of a recipient stands for its type.
+    @SuppressWarnings("unchecked") // Safe, because a recipient's name determines its command type.
     public <T> void deliver(Recipient<T> recipient, Consumer<? super T> receiver, ActiveStateMachine<C, ?> sender) {
         for (Sent sent : messages.stream().filter(each -> each.isFor(recipient)).toList()) {
             messages.remove(sent);
@@ -122,7 +133,7 @@ public final class RecordingEffects<C> implements Effects<C> {
         try {
             machine.apply(command, this);
         } catch (CommandRefusedException refusal) {
-            // A member drops the refusal too, since nobody waits for it.
+            // Ignore the refusal, as a real member does, because no caller is waiting for the result.
         }
     }
 
@@ -135,7 +146,10 @@ public final class RecordingEffects<C> implements Effects<C> {
                 .orElse(null);
     }
 
-    /** Each call has a greater index, since this class does not see where a command ends. */
+    /**
+     * Returns a simulated log entry with the current time. Each call returns a greater index, because this recorder
+     * cannot tell where one command ends and the next begins.
+     */
     @Override
     public EntryInfo entry() {
         return EntryInfo.of(index++, now).withRequiredApplicationVersion(applicationVersion);
@@ -167,7 +181,10 @@ public final class RecordingEffects<C> implements Effects<C> {
         messages.add(new Sent(recipient, copy(command, recipient.commands())));
     }
 
-    /** Counts all recorded {@link #messages}, as if the recipient were away. */
+    /**
+     * Returns the number of recorded {@link #messages} to the recipient, as if the recipient had acknowledged none of
+     * them.
+     */
     @Override
     public long backlog(Recipient<?> recipient) {
         return messages(recipient).size();

@@ -2,13 +2,16 @@ package dev.coracle.effects;
 
 import java.util.Optional;
 
-/** A message that has come back to its sender. Its {@link #kind} tells whether the recipient may have applied it. */
+/**
+ * A message that was returned to its sender because it was refused or could not be delivered. Its {@link #kind} tells
+ * whether the recipient may have applied it.
+ */
 public final class Returned {
-    /** Why a message has come back. */
+    /** The reason why a message was returned to its sender. */
     public enum Kind {
-        /** The recipient has refused it, or does not exist. It was not applied. */
+        /** The recipient refused the message or does not exist. The message was not applied. */
         REFUSED,
-        /** The recipient was deleted before it confirmed the message, and may have applied it. */
+        /** The recipient was deleted before it acknowledged the message. The message may have been applied. */
         RECIPIENT_DELETED
     }
 
@@ -17,12 +20,12 @@ public final class Returned {
     private final String reason;
     private final byte[] command;
 
-    /** Creates one from an encoded command. */
+    /** Creates a returned message of kind {@link Kind#REFUSED} from a serialized command. */
     public Returned(String recipient, String reason, byte[] command) {
         this(Kind.REFUSED, recipient, reason, command);
     }
 
-    /** The same for any kind. */
+    /** Creates a returned message of the given kind from a serialized command. */
     public Returned(Kind kind, String recipient, String reason, byte[] command) {
         this.kind = kind;
         this.recipient = recipient;
@@ -30,27 +33,30 @@ public final class Returned {
         this.command = command.clone();
     }
 
-    /** Creates one for a test. */
+    /** Creates a message that the given recipient has refused, for testing {@link ActiveStateMachine#onReturned}. */
     public static <C> Returned of(Recipient<C> recipient, C command, String reason) {
         return new Returned(recipient.name(), reason, recipient.commands().encode(command));
     }
 
-    /** Why it has come back, for programs. */
+    /** Returns the machine-readable reason why the message was returned. */
     public Kind kind() {
         return kind;
     }
 
-    /** The {@linkplain Recipient#name name} of the group or of the set of shards. */
+    /** Returns the {@linkplain Recipient#name name} of the group or set of shards to which the message was sent. */
     public String recipient() {
         return recipient;
     }
 
-    /** Why the command was refused, for people. */
+    /** Returns a human-readable explanation of why the message was returned. */
     public String reason() {
         return reason;
     }
 
-    /** The command, if it was sent to this recipient or to one of its shards. */
+    /**
+     * Decodes and returns the message's command if the message was sent to the given recipient or one of its shards.
+     * Otherwise returns an empty optional.
+     */
     public <C> Optional<C> commandFor(Recipient<C> expected) {
         return expected.name().equals(recipient)
                 ? Optional.of(expected.commands().decode(command.clone()))

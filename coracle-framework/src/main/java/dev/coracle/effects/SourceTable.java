@@ -9,18 +9,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table in which a {@link JdbcPublisher} keeps the last id of each source. Its statements use no vendor's syntax, never order
- * texts, which depends on the collation, and write no empty text, which Oracle takes for NULL.
+ * The database table in which a {@link JdbcPublisher} stores the last event ID of each source. For portability, the SQL
+ * avoids vendor-specific syntax, ordering of strings (which depends on the collation), and empty strings (which Oracle
+ * treats as NULL).
  */
 final class SourceTable {
     private static final Pattern NAME = Pattern.compile("[\\p{L}_][\\p{L}\\d_$]*(\\.[\\p{L}_][\\p{L}\\d_$]*){0,2}");
 
-    /** The key of the row that names the table's topic. No source has it, since those are hexadecimal. */
+    /**
+     * The primary key of the row that records the table's topic. It cannot collide with a source, which is hexadecimal.
+     */
     private static final String TOPIC_ROW = "topic";
 
     private static final String SERIALIZATION_FAILURE = "40001";
 
-    /** @param text null or blank in a row that the application has inserted */
+    /**
+     * A row of the table.
+     *
+     * @param text the value of {@code last_id}, which may be null or blank if the application inserted the row
+     */
     record Row(String source, @Nullable String text) {
         EffectId lastId() {
             return text == null || text.isBlank() ? EffectId.NONE : EffectId.parse(text);
@@ -39,9 +46,13 @@ final class SourceTable {
         this.topic = topic;
     }
 
-    /** Locks and reads a source's row. Of two transactions that both add it, the primary key fails one. */
+    /**
+     * Locks and reads a source's row, and inserts it if necessary. If two transactions insert the row concurrently, one
+     * fails on the primary key.
+     */
     Row lock(Connection connection, String source) throws SQLException {
-        // Not all databases have SELECT FOR UPDATE, and SQLite waits for other writers only if nothing was read before.
+        // Lock with a no-op UPDATE. Not all databases support SELECT FOR UPDATE, and SQLite waits for other writers
+        // only if the transaction has not read anything yet.
         update(connection, "UPDATE " + table + " SET last_id = last_id WHERE source = ?", source);
         String owner =
                 String.valueOf(readOrAdd(connection, TOPIC_ROW, topic).text()).strip();
@@ -52,7 +63,10 @@ final class SourceTable {
         return readOrAdd(connection, source, EffectId.NONE.toString());
     }
 
-    /** Fails unless the row is still as it was read: {@link #lock} does not lock one that was added between its statements. */
+    /**
+     * Stores a source's new last ID, and fails if the row has changed since it was read. The check is needed because
+     * {@link #lock} does not lock a row that was inserted between its statements.
+     */
     void advance(Connection connection, Row row, EffectId last) throws SQLException {
         String sql = "UPDATE " + table + " SET last_id = ? WHERE source = ? AND last_id ";
         String before = row.text();

@@ -1,6 +1,6 @@
 /**
- * What a command can cause beside changing the state: events for other systems, timers, and messages to other groups. Also the
- * keys with which a command is applied once. Begin with {@link dev.coracle.effects.ActiveStateMachine}.
+ * Side effects of replicated commands: events for external systems (a transactional outbox), timers, and messages to
+ * other groups. This package also contains idempotency keys. Start with {@link dev.coracle.effects.ActiveStateMachine}.
  */
 @NullMarked
 package dev.coracle.effects;
