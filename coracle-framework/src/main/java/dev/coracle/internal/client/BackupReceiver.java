@@ -21,25 +21,25 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A client's side of a {@link BackupSender}. */
+/** Downloads a backup from a member's {@link BackupSender} and writes it to a stream. */
 public final class BackupReceiver {
     private static final Duration PIECE_TIMEOUT = Duration.ofMinutes(1);
 
     /**
-     * A backup that a member holds open.
+     * A backup that a member keeps open for download.
      *
-     * @param group null unless the member is a host
+     * @param group the name of the hosted group, or null if the member is not a host
      */
     private record Session(MembersReply member, @Nullable String group, long number, BackupHead head) {}
 
     private BackupReceiver() {}
 
-    /** Fetches a backup from any member, and writes it. Blocks the calling thread. */
+    /** Downloads a backup from any member and writes it to {@code out}. Blocks the calling thread. */
     public static void receive(OperatorCalls calls, OutputStream out) throws IOException {
         Session session = await(calls.atAnyMember(member -> begin(calls, member)));
         if (session.member.list().isFromOlderMember()) {
-            // An older member catches up with the leader, but may then return a snapshot that it began earlier.
-            // Its next snapshot begins after that one, and is returned once the first has been read to its end.
+            // A member of an older version may return a snapshot that it started before this request. Read that
+            // snapshot to the end, discard it, and request a second one, which is up to date.
             dataOf(calls, session).transferTo(OutputStream.nullOutputStream());
             MembersReply member = session.member;
             session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
@@ -48,7 +48,10 @@ public final class BackupReceiver {
         calls.recordBackup(session.member.address(), out);
     }
 
-    /** Fetches a group's backup from a host, and writes it. Returns false if the host does not run the group. */
+    /**
+     * Downloads a group's backup from a host and writes it to {@code out}. Returns false if the host does not run the
+     * group.
+     */
     static boolean receiveGroup(OperatorCalls calls, MembersReply host, String group, String kind, OutputStream out)
             throws IOException {
         byte[] request = request(group, BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);

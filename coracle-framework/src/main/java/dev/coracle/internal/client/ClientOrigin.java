@@ -23,7 +23,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A client outside the cluster as the origin of requests: its cluster, its peers, and its route to the leader. Thread-safe. */
+/**
+ * The shared core of a client outside the cluster. It holds the client's cluster binding, its peers and its route to
+ * the leader. Thread-safe.
+ */
 public final class ClientOrigin implements RequestOrigin {
     /** How long a member may be unresponsive before an idempotent request is retried. */
     private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -31,9 +34,9 @@ public final class ClientOrigin implements RequestOrigin {
     private static final Failure CLOSED = Replies.failure(Failure.Kind.STOPPED, "the client was closed");
 
     /**
-     * What the application has set.
+     * The client settings that the application has configured.
      *
-     * @param clusterName the name that the cluster must have, or empty for any
+     * @param clusterName the name that the cluster must have, or empty to accept any name
      */
     public record Options(
             List<String> seeds,
@@ -52,7 +55,10 @@ public final class ClientOrigin implements RequestOrigin {
 
     private volatile boolean closed;
 
-    /** Asks nobody. Closes the caller and the worker when it is closed. */
+    /**
+     * Creates the client's core without contacting any member. Closing this object also closes {@code caller} and
+     * {@code worker}.
+     */
     public ClientOrigin(Options options, World world, Caller caller, World.Worker worker) {
         this.caller = caller;
         this.worker = worker;
@@ -112,7 +118,7 @@ public final class ClientOrigin implements RequestOrigin {
         return null;
     }
 
-    /** Fails the requests of this route, and the tries of all groups that are on the network. */
+    /** Fails this route's requests and the in-flight calls of all groups, and closes the worker and the transport. */
     public void close() {
         closed = true;
         peers.close();

@@ -14,13 +14,22 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** One pass of a client over its cluster's addresses in search of the leader. Confined to the worker. */
+/**
+ * One pass over a cluster's known addresses, in which a client searches for the leader. Accessed only by the client's
+ * worker thread.
+ */
 final class ClientSearch {
-    /** The goal of a search, with the time after which it accepts a fallback instead of waiting for more replies. */
+    /**
+     * The kind of member to search for, and the time after which the search accepts a fallback instead of waiting for
+     * more responses.
+     */
     enum Goal {
-        /** The leader, or else a member that can relay to it. The wait covers the replacement of a frozen leader. */
+        /**
+         * Finds the leader, or as a fallback a member that can relay to the leader. The wait is long enough for a
+         * frozen leader to be replaced.
+         */
         LEADER(2500),
-        /** A member that knows a leader, or else any member. */
+        /** Finds a member that knows the leader, or as a fallback any member. */
         MEMBER(1000);
 
         private final long fallbackNanos;
@@ -30,7 +39,7 @@ final class ClientSearch {
         }
     }
 
-    /** No member of the client's cluster sent a usable reply. */
+    /** Signals that no member of the client's cluster sent a usable response. */
     static final class NoReplyException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -43,12 +52,15 @@ final class ClientSearch {
             this.failures = failures;
         }
 
-        /** Whether the call to any address failed with this kind. */
+        /** Returns whether the call to at least one address failed with the given kind of error. */
         boolean includes(CallException.Kind callKind) {
             return failures.stream().anyMatch(failure -> Calls.is(callKind, failure));
         }
 
-        /** {@code NO_LEADER}, unless all addresses refused for a reason that should fail requests immediately. */
+        /**
+         * Returns the failure kind: {@code NO_LEADER}, unless the errors show an overload or a misconfiguration, which
+         * should fail requests immediately.
+         */
         Failure.Kind kind() {
             return kind;
         }
@@ -70,7 +82,7 @@ final class ClientSearch {
     /**
      * Starts a search.
      *
-     * @param suspects addresses to ask last, in this order
+     * @param suspects addresses that may be faulty; they are contacted last, in the given order
      */
     static ClientSearch begin(ClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientSearch search = new ClientSearch(cluster, goal);
@@ -90,12 +102,15 @@ final class ClientSearch {
         return search;
     }
 
-    /** The best reply, which may name no leader, or a {@link NoReplyException}. Cancelling it ends the search. */
+    /**
+     * Returns a future that completes with the best response, which may name no leader, or fails with a
+     * {@link NoReplyException}. Canceling the future ends the search.
+     */
     CompletableFuture<MembersReply> result() {
         return result;
     }
 
-    /** The addresses at which another cluster has replied. */
+    /** Returns the addresses at which a different cluster has responded. */
     List<String> otherClusters() {
         return failures.entrySet().stream()
                 .filter(failure -> Calls.isOtherCluster(failure.getValue()))
@@ -105,7 +120,7 @@ final class ClientSearch {
 
     private CompletableFuture<MembersReply> ask(String address) {
         return askUnlessFailed(address)
-                // A member may name a leader that is frozen or deposed, so the leader has to confirm it.
+                // Ask the reported leader for confirmation, because it may be frozen or deposed.
                 .thenCompose(reply -> reply.knowsLeader() && !meetsGoal(reply)
                         ? askUnlessFailed(reply.list().leaderAddress())
                         : CompletableFuture.completedFuture(reply))
@@ -133,9 +148,11 @@ final class ClientSearch {
     }
 
     private void useFallback() {
-        // A member without a leader may have replied before the client was bound to another cluster.
+        // Discard responses from other clusters. They can come from leaderless members that responded before the client
+        // was bound.
         replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
-        // A relay helps only if its leader is unreachable. A leader that replied to this search has denied leading.
+        // Use a relay only if its leader is unreachable. If that leader responded to this search, it has denied being
+        // the leader.
         replies.values().stream()
                 .filter(reply ->
                         reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))
@@ -151,14 +168,16 @@ final class ClientSearch {
         if (result.isDone()) {
             return;
         }
-        // An overloaded member may still belong to the old cluster.
+        // Do not switch to a restored cluster if any member is overloaded, because that member may still belong to the
+        // old cluster.
         List<String> foreign =
                 failures.values().stream().anyMatch(ClientSearch::isOverloaded) ? List.of() : otherClusters();
         var unused = cluster.followRestored(foreign, repliesBefore).whenComplete((reply, error) -> {
             if (error == null) {
                 result.complete(reply);
             } else {
-                // It may say why the other cluster was not followed.
+                // Prefer the error from followRestored, which may explain why the client did not switch to the other
+                // cluster.
                 Throwable reason =
                         Calls.isOtherCluster(error) && Calls.isOtherCluster(mostTelling) ? error : mostTelling;
                 result.completeExceptionally(
@@ -179,7 +198,10 @@ final class ClientSearch {
         return misconfigured || unlinked ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
     }
 
-    /** Another cluster may only have taken over the address of a member. Any other refusal concerns the client itself. */
+    /**
+     * Returns whether an error shows that the client is misconfigured. A response from a different cluster counts only
+     * while the client is unbound, because later it may just mean that a member's address was reused.
+     */
     private boolean isMisconfigured(Throwable error) {
         return Calls.isOtherCluster(error)
                 ? cluster.id() == 0

@@ -28,12 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Binds a client to one cluster. The first acceptable reply that names a leader fixes the cluster id, since a
- * member of a lost cluster may answer for ever without one. The leader of a group on some of the hosts counts too.
- * Only {@link #followRestored} changes the id.
+ * Binds a client to one cluster and tracks that cluster's members. The first acceptable response that names a leader
+ * fixes the cluster ID. A leader is required because a leftover member of a lost cluster may keep responding
+ * indefinitely. On hosts, the leader of any group is sufficient. Afterwards only {@link #followRestored} changes the
+ * ID.
  *
- * <p> Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which
- * futures complete.
+ * <p>Any thread may read {@link #id} and {@link #members}. Everything else is accessed only by the worker thread, on
+ * which futures also complete.
  */
 public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -45,7 +46,7 @@ public final class ClusterBinding {
     private static final MemberList NO_MEMBERS =
             new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, Kinds.NONE, 0, 0, false);
 
-    /** The member list that an address returned, and the id of the cluster that was called. */
+    /** The member list that an address returned, together with the ID of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {
         boolean knowsLeader() {
             return !list.leaderAddress().isEmpty();
@@ -61,13 +62,15 @@ public final class ClusterBinding {
     private final Caller caller;
     private final World.Worker worker;
 
-    /** At most one pending call per address, shared by all searches. */
+    /** The pending call for each address. There is at most one per address, and all searches share it. */
     private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
 
-    /** Until the client is bound: the addresses that members without a leader have listed, and their clusters. */
+    /**
+     * The addresses that leaderless members have listed, and the cluster of each. Used only until the client is bound.
+     */
     private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
 
-    /** The clusters that this client has left. */
+    /** The IDs of the clusters that this client has left in favor of a restored cluster. */
     private final Set<Long> left = new HashSet<>();
 
     private volatile long id;
@@ -77,10 +80,17 @@ public final class ClusterBinding {
     private String name;
     private long replyCount;
 
-    /** The first term in which the cluster was seen with a leader, which is the closest to the cluster's beginning. */
+    /**
+     * The first term in which this client saw the cluster with a leader. It is the best available estimate of when the
+     * cluster started.
+     */
     private long term;
 
-    /** @param name the name that the cluster must have, or empty for any */
+    /**
+     * Creates an unbound instance.
+     *
+     * @param name the name that the cluster must have, or empty to accept any name
+     */
     ClusterBinding(List<String> seeds, String name, Clock clock, Caller caller, World.Worker worker) {
         this.seeds = List.copyOf(seeds);
         this.name = name;
@@ -89,7 +99,7 @@ public final class ClusterBinding {
         this.worker = worker;
     }
 
-    /** The cluster's id, or 0 before the first reply that names a leader. */
+    /** Returns the cluster ID, or 0 until the first response that names a leader. */
     public long id() {
         return id;
     }
@@ -98,12 +108,18 @@ public final class ClusterBinding {
         return members;
     }
 
-    /** What the cluster runs. Until the client is bound, the last reply tells. Any thread may call. */
+    /**
+     * Returns the kind of application that the cluster runs. Until the client is bound, the kind comes from the latest
+     * response. May be called from any thread.
+     */
     public String kind() {
         return id == 0 ? hintedKind : members.kind();
     }
 
-    /** Whether results are wrapped by {@code Codec.nullable}, as last announced. Any thread may call. */
+    /**
+     * Returns whether the cluster last reported that its results are wrapped by {@code Codec.nullable}. May be called
+     * from any thread.
+     */
     boolean wrapsResults() {
         return wrapsResults;
     }
@@ -113,12 +129,12 @@ public final class ClusterBinding {
         return id == 0 && name.isEmpty() && seeds.contains(address);
     }
 
-    /** The number of replies from this client's cluster so far. */
+    /** Returns the number of responses received from this client's cluster so far. */
     long replyCount() {
         return replyCount;
     }
 
-    /** The seed addresses, then those of the other known members. */
+    /** Returns the seed addresses, followed by the addresses of the other known members. */
     List<String> addresses() {
         Set<String> addresses = new LinkedHashSet<>(seeds);
         members.members().forEach(member -> addresses.add(member.address()));
@@ -132,10 +148,13 @@ public final class ClusterBinding {
         return pending.containsKey(address);
     }
 
-    /** Asks an address for the members; fails unless a member of a cluster that this client accepts replies. */
+    /**
+     * Requests the member list from an address. The future fails unless the response comes from a cluster that this
+     * client accepts.
+     */
     CompletableFuture<MembersReply> ask(String address) {
         CompletableFuture<MembersReply> reply = pending.get(address);
-        // A call that has ended is still here only if there was no memory for the step that removes it.
+        // A completed call remains in the map only if its removal failed with an OutOfMemoryError.
         if (reply == null || reply.isDone()) {
             reply = (id == 0 ? bind(address) : askBound(address))
                     .whenCompleteAsync((value, error) -> pending.remove(address), worker::execute);
@@ -176,7 +195,10 @@ public final class ClusterBinding {
                         worker::execute);
     }
 
-    /** Binds the client, unless it is bound, to hosts that have no leader themselves but have shown a group with one. */
+    /**
+     * Binds an unbound client to a cluster of hosts whose root group has no leader, but which has reported another
+     * group that has one.
+     */
     void bindToHosts(MembersReply reply) {
         if (id == 0) {
             id = reply.clusterId();
@@ -208,7 +230,7 @@ public final class ClusterBinding {
         return reply;
     }
 
-    /** Records a reply; returns false if it is not from the client's current cluster. */
+    /** Records a member's response. Returns false if the response is not from the client's current cluster. */
     boolean accept(MembersReply reply) {
         MemberList list = reply.list();
         if (reply.clusterId() != id
@@ -232,11 +254,12 @@ public final class ClusterBinding {
     }
 
     /**
-     * Switches to a later restored or recovered cluster of the same name at a seed address, and asks it for its members.
-     * Fails if there is none.
+     * Switches the client to a newer restored or recovered cluster with the same name at a seed address, and requests
+     * that cluster's members. The future fails if there is no such cluster.
      *
-     * @param foreign the addresses at which other clusters replied in a search of all {@link #addresses}
-     * @param repliesBefore {@link #replyCount} at the start of that search; any later reply prevents the switch
+     * @param foreign the addresses at which other clusters responded during a search of all {@link #addresses}
+     * @param repliesBefore the {@link #replyCount} at the start of that search; any later response from the current
+     *     cluster prevents the switch
      */
     CompletableFuture<MembersReply> followRestored(List<String> foreign, long repliesBefore) {
         long old = id;
@@ -272,7 +295,10 @@ public final class ClusterBinding {
                 && !list.leaderAddress().isEmpty();
     }
 
-    /** Whether a restored cluster is older than this client's. Its terms count up from the time of its restore. */
+    /**
+     * Returns whether a restored cluster is older than this client's current cluster. The term reveals the age, because
+     * a restored cluster's first term is derived from the time of the restore.
+     */
     private boolean isOlder(long restoredTerm) {
         return restoredTerm != 0
                 && (restoredTerm < term

@@ -22,7 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the leader of a client's cluster, or a member that relays to it. Requests wait for a {@link ClientSearch} meanwhile. */
+/**
+ * Locates the leader of a client's cluster, or a member that relays to the leader. While neither is known, requests
+ * wait for a {@link ClientSearch}.
+ */
 final class ClusterLocator implements Locator {
     /** The minimum time between two searches, however many requests are waiting. */
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -39,12 +42,15 @@ final class ClusterLocator implements Locator {
     /** The reason why the last search found no leader. */
     private volatile String noLeaderReason;
 
-    // Confined to the worker.
+    // The following fields are accessed only by the worker thread.
 
-    /** Searches overlap, so that an unresponsive address does not delay retries at the others. */
+    /**
+     * The searches in progress. Searches may overlap, so that an unresponsive address does not delay retries at the
+     * other addresses.
+     */
     private final List<CompletableFuture<MembersReply>> searches = new ArrayList<>();
 
-    /** Addresses that were found earlier, the latest last. */
+    /** The addresses that earlier searches returned, most recent last. A new search contacts them last. */
     private final List<String> suspects = new ArrayList<>();
 
     private long lastSearchNanos;
@@ -71,7 +77,7 @@ final class ClusterLocator implements Locator {
         if (found != null && found.accepts(nowNanos) && found.reply.clusterId() == cluster.id()) {
             return found;
         }
-        // This parks the attempt; a successful search wakes it.
+        // Failing the try with NO_LEADER parks the request. A successful search wakes it.
         attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, noLeaderReason));
         requestSearch();
         return null;
@@ -85,7 +91,7 @@ final class ClusterLocator implements Locator {
                     search();
                 });
             } catch (OutOfMemoryError e) {
-                // The next try of a parked attempt asks again.
+                // Reset the flag, so that the next retry of a parked request asks for a search again.
                 searchRequested.set(false);
             }
         }
@@ -148,7 +154,7 @@ final class ClusterLocator implements Locator {
         parked.wakeAll();
     }
 
-    /** The member that a search has found. */
+    /** The member that a search has found, which is either the leader or a relay. */
     private final class Found implements Destination {
         final MembersReply reply;
         final boolean relays;
@@ -165,7 +171,7 @@ final class ClusterLocator implements Locator {
             if (!cluster.accept(ping) || !hasSameLeader(ping)) {
                 peer.retire();
             } else if (relays && clock.nanoTime() - lastSearchNanos >= Peer.REFRESH_TICKS * Peer.TICK_NANOS) {
-                // The leader may be in reach again.
+                // Search again periodically while using a relay, because the leader may have become directly reachable.
                 search();
             }
         }
@@ -174,7 +180,10 @@ final class ClusterLocator implements Locator {
             return other.clusterId() == reply.clusterId() && other.list().leader() == leader();
         }
 
-        /** A member that has not been watched for a while gets requests only once it has answered again. */
+        /**
+         * Returns whether requests may be sent to this member. After an idle period without monitoring, the member must
+         * first respond to a ping.
+         */
         boolean accepts(long nowNanos) {
             return !peer.isRetired() && peer.isUp(nowNanos) && peer.heard().isDone();
         }

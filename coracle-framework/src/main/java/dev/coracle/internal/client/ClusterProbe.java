@@ -15,13 +15,15 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Finds out which cluster listens at an address. */
+/** Determines which cluster listens at an address. */
 final class ClusterProbe {
     private static final long GUESSED_ID = -1;
 
     private ClusterProbe() {}
 
-    /** Asks which cluster listens at an address. An older member may leave the name unknown. */
+    /**
+     * Requests the ID and name of the cluster at an address. The name may be empty if the member runs an older version.
+     */
     static CompletableFuture<ClusterIdentity> at(Caller caller, String address, Duration timeout) {
         return Calls.members(caller, 0, address, timeout)
                 .thenCompose(list -> list.isFromOlderMember()
@@ -31,7 +33,10 @@ final class ClusterProbe {
                         : CompletableFuture.completedFuture(list.cluster()));
     }
 
-    /** Calls with a wrong id. Unlike {@link CallKind#IDENTIFY}, that works with a certificate of any role. */
+    /**
+     * Determines an older member's cluster ID by calling with a wrong ID and parsing the refusal. Unlike
+     * {@link CallKind#IDENTIFY}, this works with a certificate of any role.
+     */
     private static CompletableFuture<Long> olderId(Caller caller, String address, Duration timeout) {
         return Calls.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
             if (error == null) {
@@ -42,13 +47,17 @@ final class ClusterProbe {
         });
     }
 
-    /** Asks to join under the empty name, which no cluster has: the leader refuses that and changes nothing. */
+    /**
+     * Determines an older member's cluster name by asking to join with an empty name and parsing the refusal. No
+     * cluster has an empty name, so the request changes nothing.
+     */
     private static CompletableFuture<String> olderName(
             Caller caller, long id, String address, MemberList list, Duration timeout) {
         if (list.leader() == RawNode.NONE) {
             return CompletableFuture.completedFuture("");
         }
-        // The member's leader may be gone, and a client without a name must not wait long for that.
+        // Use a short timeout. The member's leader may be down, and a client that needs no cluster name should not be
+        // delayed.
         byte[] request = TaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
         return Calls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
                 .thenApply(Calls.decoding(address, reply -> {

@@ -6,13 +6,13 @@ import dev.coracle.internal.rpc.GroupLocations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group that the application expects.
+ * The name, type and kind that the application expects a hosted group to have.
  *
- * @param set the name of the set of shards through which the group is used, or empty
- * @param shards the size of that set, or 0 if it is not known
+ * @param set the name of the shard set through which the group is used, or empty
+ * @param shards the number of shards in that set, or 0 if unknown
  */
 record ExpectedGroup(String name, String type, String kind, String set, int shards) {
-    /** Why a group is not the expected one, or null if it is. */
+    /** Returns a description of how the located group differs from the expected one, or null if it matches. */
     @Nullable
     String conflict(GroupLocations.Location location) {
         GroupTraits traits = location.row().traits();
@@ -29,7 +29,10 @@ record ExpectedGroup(String name, String type, String kind, String set, int shar
                 : "is now one of " + location.shards() + " shards, not of " + shards + ". Open a new client";
     }
 
-    /** What it means if the host at this address does not know the group's cluster id. */
+    /**
+     * Returns the error message for a host that does not recognize the group's cluster ID, and therefore runs no
+     * replica of the group.
+     */
     String noReplicaAt(String address) {
         return address + " runs no replica of \"" + name + "\": the host lacks the type \"" + type
                 + "\", its replica is starting or has stopped, or it belongs to another cluster. HostClient.status tells which";

@@ -34,15 +34,18 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** An operator's requests to single groups of hosts. Operators name hosts, and the groups know only the ids of their members. */
+/**
+ * Sends an operator's requests to an individual hosted group. Operators refer to replicas by host ID, while a group
+ * knows only its member IDs, so this class translates between the two.
+ */
 public final class GroupAdministration {
-    /** A group, and the hosts as they were when it was looked up. */
+    /** A group's location, together with the list of hosts at the time of the lookup. */
     private record Located(MembersReply hosts, GroupLocations.Location location) {
         GroupRow row() {
             return location.row();
         }
 
-        /** Its replicas on hosts that are still members. */
+        /** Returns the group's replicas on the hosts that are still members of the cluster. */
         List<Member> members() {
             List<Member> members = new ArrayList<>();
             for (Member host : hosts.list().members()) {
@@ -187,7 +190,10 @@ public final class GroupAdministration {
                 null);
     }
 
-    /** Leaves time for a step to fail with its own reason before the whole request times out. */
+    /**
+     * Returns a deadline slightly before the request's timeout, so that a step can fail with a specific error before
+     * the whole request times out.
+     */
     private long innerDeadline(Duration limit) {
         return groups.nanoTime() + Attempt.forwardedTimeout(limit.toNanos());
     }

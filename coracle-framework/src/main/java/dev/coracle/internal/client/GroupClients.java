@@ -39,14 +39,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles a client's way to each group of its hosts. All groups share the threads, the connections and two budgets, for bytes
- * and for calls, of which no group can take all. Thread-safe.
+ * Creates and caches a client's route to each hosted group. All groups share the client's threads, its connections, and
+ * two budgets: one for pending bytes and one for pending calls. No single group can use up either budget. Thread-safe.
  */
 public final class GroupClients {
-    /** The most pending calls of all groups. One group gets a quarter at most. */
+    /** The maximum number of pending calls across all groups. A single group may use at most a quarter. */
     private static final long MAX_CALLS = 40_000;
 
-    /** The way to one group. */
+    /** The client-side state for one group: its locator, its route and its pending requests. */
     public static final class Group {
         private final GroupLocator locator;
         private final RemoteRoute route;
@@ -72,7 +72,7 @@ public final class GroupClients {
             return gate;
         }
 
-        /** The hosts with replicas; empty until the group has been located. */
+        /** Returns the hosts that have a replica of the group, or an empty list until the group has been located. */
         public List<Member> members() {
             return locator.members();
         }
@@ -112,13 +112,20 @@ public final class GroupClients {
     private final ByteBudget bytes;
     private final ByteBudget calls = new ByteBudget(MAX_CALLS * RemoteRoute.Limit.CALL_UNITS);
 
-    /** Guarded by itself. */
+    /** The cached client-side state of each group. The map is its own lock. */
     private final Map<ExpectedGroup, Group> groups = new LinkedHashMap<>();
 
-    /** The ways that were replaced or forgotten, and may still be in use. Guarded by {@link #groups}. */
+    /**
+     * Routes that were removed from the cache but may still be in use, and must be closed with the client. Guarded by
+     * {@link #groups}.
+     */
     private final Deque<WeakReference<RemoteRoute>> former = new ArrayDeque<>();
 
-    /** @param root has the route to the hosts' root group */
+    /**
+     * Creates an empty cache.
+     *
+     * @param root the client's core, which has the route to the hosts' root group
+     */
     public GroupClients(
             ClientOrigin root,
             World.Worker worker,
@@ -132,12 +139,15 @@ public final class GroupClients {
         bytes = new ByteBudget(maxPendingBytes);
     }
 
-    /** The way to a group, which may be a shard. Asks nobody. */
+    /** Returns the client-side state for a group, which may be a shard. Does not contact any host. */
     public Group group(String name, TypeSettings<?, ?, ?> type) {
         return group(name, type, "", 0);
     }
 
-    /** The way to a group for an operator, who sends no commands and has no type. */
+    /**
+     * Returns the request tracker for an operator's requests to a group. An operator sends no commands, and so needs no
+     * group type.
+     */
     PendingRequests forOperator(GroupRow row) {
         ExpectedGroup any = new ExpectedGroup(row.name(), row.traits().type(), Kinds.NONE, "", 0);
         synchronized (groups) {
@@ -145,15 +155,18 @@ public final class GroupClients {
         }
     }
 
-    /** The way to a shard, which refuses requests unless its set has the given size. Asks nobody. */
+    /**
+     * Returns the client-side state for a shard, without contacting any host. Requests to the shard are refused unless
+     * its shard set has the given size.
+     */
     public Group shard(String name, TypeSettings<?, ?, ?> type, String set, int shards) {
         return group(name, type, set, shards);
     }
 
     /**
-     * Asks the hosts for the size of a set of shards, and waits for it.
+     * Asks the hosts for the number of shards in a shard set, and blocks until they respond.
      *
-     * @throws RaftException if there is no such set of this type, or no host tells in time
+     * @throws RaftException if there is no such shard set of this type, or if no host responds in time
      */
     public int countShards(String set, TypeSettings<?, ?, ?> type) {
         Group first = group(GroupNames.shard(set, 0), type, set, 0);
@@ -173,7 +186,10 @@ public final class GroupClients {
         }
     }
 
-    /** The way to a deleted group stays with those who have it. */
+    /**
+     * Returns a group's cached state, and replaces it first if the group was deleted or the state is outdated. Callers
+     * that hold the old state keep referring to the old group.
+     */
     private Group current(
             ExpectedGroup expected, long maxEntryBytes, RequestTraces traces, Predicate<GroupLocator> isOutdated) {
         Group known = groups.get(expected);
@@ -185,7 +201,10 @@ public final class GroupClients {
         return known;
     }
 
-    /** Lets later calls find a group or a set of shards anew, since the name may have changed hands. */
+    /**
+     * Evicts a group or a shard set from the cache, so that later calls locate it again. The name may now belong to a
+     * different group.
+     */
     public void forget(String name) {
         synchronized (groups) {
             groups.keySet().stream()
@@ -195,7 +214,10 @@ public final class GroupClients {
         }
     }
 
-    /** Also looks at two earlier ones, so that those which were collected do not pile up. */
+    /**
+     * Adds a group's route to the former routes. Also checks the two oldest entries, so that garbage-collected
+     * references do not accumulate.
+     */
     private void retire(Group group) {
         for (int i = 0; i < 2 && !former.isEmpty(); i++) {
             WeakReference<RemoteRoute> oldest = former.remove();
@@ -229,9 +251,10 @@ public final class GroupClients {
         return root.route().nanoTime();
     }
 
-    /** Closes the root's route, and fails all requests. */
+    /** Closes the route to the root group, and fails the pending requests of all groups. */
     public void close() {
-        // First, since only the root's timer may still hold a former route that has requests.
+        // Collect the routes first. A former route with pending requests may be referenced only by the root's timer,
+        // which is closed next.
         List<RemoteRoute> earlier = routes();
         root.close();
         timer.close();

@@ -19,9 +19,11 @@ import dev.coracle.raft.RawNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Where a client's hosts have one group, according to their last {@linkplain GroupLookups lookup}. Thread-safe. */
+/**
+ * Locates one hosted group for a client, using the result of the latest {@linkplain GroupLookups lookup}. Thread-safe.
+ */
 final class GroupLocator extends HostLocator implements GroupLookups.Client {
-    /** A location that has been checked, and the cluster of hosts for which it holds. */
+    /** A validated location of the group, and the ID of the cluster of hosts that reported it. */
     private record Place(long rootId, GroupRow row) {}
 
     private final ExpectedGroup expected;
@@ -32,10 +34,13 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
     private volatile @Nullable Place place;
     private volatile int shards;
 
-    /** The first place in the present cluster. Its id tells the group from a successor of its name. Written by the lookups' worker. */
+    /**
+     * The first location found in the current cluster. Its group ID distinguishes this group from a later group with
+     * the same name. Written only by the worker thread.
+     */
     private volatile @Nullable Place first;
 
-    /** Invariant: once set, it stays set. */
+    /** Whether the group is known to have been deleted. Never reset. */
     private volatile boolean deleted;
 
     GroupLocator(
@@ -57,18 +62,22 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
         return deleted;
     }
 
-    /** Whether this has located a predecessor of a group. */
+    /** Returns whether this locator is bound to an older group that had the same name as the given group. */
     boolean precedes(GroupRow row) {
         Place known = first;
         return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
     }
 
-    /** The size of the group's set of shards; 0 if it is in none, or has not been located. */
+    /**
+     * Returns the number of shards in the group's shard set, or 0 if the group is not a shard or has not been located.
+     */
     int shards() {
         return shards;
     }
 
-    /** The hosts with replicas, with their ids as hosts; empty until the group has been located. */
+    /**
+     * Returns the hosts that have a replica, identified by host ID, or an empty list until the group has been located.
+     */
     List<Member> members() {
         Place known = place;
         long leader = leader();
@@ -118,7 +127,8 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
 
     @Override
     public GroupLookups.Lookup beginLookup() {
-        // The reply says nothing about the time of a later request.
+        // Only requests that are already waiting may be failed by this lookup. Its result may be out of date for later
+        // requests.
         List<Attempt<?>> waiting = parked.list();
         return new GroupLookups.Lookup() {
             @Override
@@ -130,7 +140,7 @@ final class GroupLocator extends HostLocator implements GroupLookups.Client {
                 } else if (earliest != null
                         && earliest.rootId == rootId
                         && earliest.row.id() != location.row().id()) {
-                    // That host still has a predecessor.
+                    // Ignore the stale response: that host still lists an older group with the same name.
                     return;
                 }
                 String conflict = expected.conflict(location);

@@ -26,35 +26,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Finds the groups on a client's hosts. One lookup is under way at a time, for all groups that wait: it searches
- * for any host, and asks that. Thread-safe.
+ * Looks up the locations of hosted groups for a client. Only one lookup runs at a time, and it covers all waiting
+ * groups: it searches for any responsive host, and asks that host. Thread-safe.
  */
 final class GroupLookups {
-    /** The minimum time between two lookups, however many requests wait. */
+    /** The minimum time between two lookups, however many requests are waiting. */
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** After this time the next lookup begins, although the last one has not ended. A full heap may have lost its end. */
+    /**
+     * The time after which a new lookup starts even if the previous one has not completed. An {@code OutOfMemoryError}
+     * can lose a lookup's completion callback.
+     */
     private static final long LOST_LOOKUP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
-    /** A group that wants to be located. */
+    /** A group whose location is to be looked up. */
     interface Client {
         String name();
 
-        /** Called by the worker before a lookup begins. */
+        /** Returns the callback for the lookup that is about to start. Called on the worker thread. */
         Lookup beginLookup();
     }
 
-    /** Takes the outcome of one lookup for one group, on the worker. */
+    /** Receives the outcome of one lookup for one group, on the worker thread. */
     interface Lookup {
-        /** The cluster of hosts with the id {@code rootId} has the group. */
+        /** Called when the group was found in the cluster of hosts whose ID is {@code rootId}. */
         void found(long rootId, GroupLocations.Location location);
 
-        /** The group did not exist when the lookup began. */
+        /** Called when the group certainly did not exist at the start of the lookup. */
         void absent();
 
-        /** Only a failure of the kind {@code NO_LEADER} is worth another lookup. */
+        /** Called when the lookup has failed. Only a failure of kind {@code NO_LEADER} is worth retrying. */
         void failed(Failure failure);
     }
 
@@ -64,16 +67,19 @@ final class GroupLookups {
     private final Clock clock;
     private final World.Worker worker;
 
-    /** Guarded by itself, like {@link #started}. */
+    /** The groups that are waiting for the next lookup. Also the lock for this set and for {@link #started}. */
     private final Set<Client> wanted = new LinkedHashSet<>();
 
     private boolean started;
 
-    // Confined to the worker.
+    // The following fields are accessed only by the worker thread.
 
     private long nextLookupNanos;
 
-    /** The addresses that could not answer a lookup in full, the latest last. */
+    /**
+     * The addresses of the hosts whose response to a lookup was incomplete, most recent last. These hosts are asked
+     * last.
+     */
     private final List<String> suspects = new ArrayList<>();
 
     GroupLookups(ClusterBinding cluster, Peers peers, Caller caller, World.Worker worker) {
@@ -90,7 +96,7 @@ final class GroupLookups {
         boolean first;
         synchronized (wanted) {
             if (!started) {
-                // In case a full heap loses a step.
+                // Also poll periodically, in case an OutOfMemoryError loses a scheduled lookup.
                 worker.repeat(this::lookUpIfDue, Peer.TICK_NANOS);
                 started = true;
             }
@@ -185,7 +191,10 @@ final class GroupLookups {
         }
     }
 
-    /** Only a host with a replica can name a group's leader, so the next lookup asks those first. */
+    /**
+     * Deprioritizes the hosts that have no replica of the requested groups, because only a host with a replica knows a
+     * group's leader.
+     */
     private void suspectBystanders(MembersReply asked, GroupLocations reply) {
         for (Member host : asked.list().members()) {
             if (!reply.found().isEmpty()
@@ -202,7 +211,8 @@ final class GroupLookups {
         if (error instanceof ClientSearch.NoReplyException search) {
             return Replies.failure(search.kind(), text);
         }
-        // A release without kinds accepts every client.
+        // A standalone member of an older release accepts every client, and reveals itself only by not knowing the
+        // LOCATE call.
         return Calls.isUnknownKind(CallKind.LOCATE, text)
                 ? Replies.refused("a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")
                 : Replies.failure(Failure.Kind.NO_LEADER, text);

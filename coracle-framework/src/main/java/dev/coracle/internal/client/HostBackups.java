@@ -33,7 +33,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches one backup of hosted groups. Blocks the calling thread. */
+/** Downloads one backup of hosted groups from the hosts. Blocks the calling thread. */
 public final class HostBackups {
     private static final String UNCONFIRMED =
             "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any group that only the silent hosts know";
@@ -41,10 +41,10 @@ public final class HostBackups {
     private final OperatorCalls calls;
     private final CatalogueState catalogue;
 
-    /** The hosts as of the last read of the catalogue, beginning with the one that was asked. */
+    /** The address of each host by ID, as of the last read of the catalogue. The host that was asked comes first. */
     private final Map<Long, String> addresses = new LinkedHashMap<>();
 
-    /** The addresses of the hosts, beginning with the one that delivered last. */
+    /** The addresses of the hosts. The host that supplied the most recent group comes first. */
     private final List<String> hosts = new ArrayList<>();
 
     private final boolean needsCut;
@@ -52,13 +52,13 @@ public final class HostBackups {
     private final long number;
     private final List<String> warnings = new ArrayList<>();
 
-    /** Whether any read of the catalogue was without a majority. */
+    /** Whether the catalogue was ever read without confirmation by a majority of the hosts. */
     private boolean unconfirmed;
 
     /**
-     * Asks for the hosts and their groups.
+     * Prepares a backup by fetching the list of hosts and groups.
      *
-     * @param number random, to tell this backup from others
+     * @param number a random number that identifies this backup
      */
     public HostBackups(OperatorCalls calls, long number) throws IOException {
         this.number = number;
@@ -85,7 +85,8 @@ public final class HostBackups {
         try {
             return readConfirmed(found);
         } catch (IOException e) {
-            // The hosts may have lost their leader just now, or be cut off from each other.
+            // Fall back to the hosts' local catalogues. The hosts may have just lost their leader, or be partitioned
+            // from each other.
             KnownCatalogues known = KnownCatalogues.ask(calls, found, addresses);
             CatalogueState latest = known.latest();
             if (latest == null || (known.majorityRuns() && found.knowsLeader())) {
@@ -100,7 +101,7 @@ public final class HostBackups {
         return new CatalogueReply(latest, true);
     }
 
-    /** What is doubtful about the backup that was written, a sentence each. */
+    /** Returns warnings about the backup that was written, one sentence per element. */
     public List<String> warnings() {
         return unconfirmed
                 ? Stream.concat(Stream.of(UNCONFIRMED), warnings.stream()).toList()
@@ -118,7 +119,10 @@ public final class HostBackups {
                                 .thenApply(Calls.decoding(found.address(), CatalogueReply::decode))));
     }
 
-    /** The client may reach a host under another address than the hosts do, as through a tunnel. */
+    /**
+     * Returns the ID of the host that responded. Asks the host if its address is not in the member list, as happens
+     * when the client connects through a tunnel.
+     */
     private long idOf(MembersReply found) throws IOException {
         for (Member host : found.list().members()) {
             if (host.address().equals(found.address())) {
@@ -169,10 +173,13 @@ public final class HostBackups {
     }
 
     private final class Remote implements CutHosts {
-        /** Each host is asked once, so that a silent one costs one timeout. */
+        /**
+         * The result of the first contact with each host. It is cached, so that an unresponsive host costs only one
+         * timeout.
+         */
         private final Map<Long, CompletableFuture<MembersReply>> greetings = new HashMap<>();
 
-        /** The addresses of the hosts that know no {@link CutRequest} at all. */
+        /** The addresses of the hosts whose version does not support {@link CutRequest}. */
         private final Set<String> older = ConcurrentHashMap.newKeySet();
 
         @Override
@@ -201,7 +208,7 @@ public final class HostBackups {
             try {
                 greeted = FetchedData.await(Objects.requireNonNull(greetings.get(host)));
             } catch (IOException e) {
-                // A silent host is left out, since other hosts may have replicas of its groups.
+                // Skip an unresponsive host, since other hosts may have replicas of its groups.
                 return CompletableFuture.completedFuture(new byte[0]);
             }
             return call(greeted, request);
@@ -232,7 +239,10 @@ public final class HostBackups {
             return older.isEmpty() ? null : this::fetchFromOlder;
         }
 
-        /** Asks the source again afterwards, since effects could begin if it were upgraded meanwhile. */
+        /**
+         * Downloads a group's backup from a host of an older version. Afterwards, checks that the host has not been
+         * upgraded in the meantime, because the group could then have started to produce effects.
+         */
         private void fetchFromOlder(String group, OutputStream out) throws IOException {
             fetchGroup(group, out);
             String source = hosts.get(0);
@@ -246,7 +256,10 @@ public final class HostBackups {
         }
     }
 
-    /** Only a host that does not answer, or does not run the group, is passed over: a snapshot may be what stops a replica. */
+    /**
+     * Downloads a group's backup from the first host that responds and runs the group. A failed backup is not retried
+     * on another host, because taking the snapshot may be what crashed the replica.
+     */
     private void fetchGroup(String group, OutputStream out) throws IOException {
         GroupRow row = catalogue.group(group);
         if (row == null) {
@@ -280,7 +293,10 @@ public final class HostBackups {
                 + ". " + HostBackup.LEAVE_OUT);
     }
 
-    /** A host sends the group that has the name now, whose type may not be the one that the backup records. */
+    /**
+     * Fails if the group was deleted during the backup. The host may then have sent a new group with the same name,
+     * whose type may differ from the type recorded in the backup.
+     */
     private void requireNoSuccessor(MembersReply host, GroupRow row) throws IOException {
         byte[] request = GroupLocations.request(List.of(row.name()));
         GroupLocations reply = FetchedData.await(calls.run(

@@ -19,10 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the hosts know of the catalogue without asking each other.
+ * The result of asking each host for its local copy of the catalogue, which works without a quorum.
  *
- * @param latest null if none tells, or all groups need the hosts' majority anyway
- * @param majorityRuns whether enough hosts have answered to elect a leader
+ * @param latest the most recent copy, or null if no host returned one or if all groups need a majority of the hosts
+ *     anyway
+ * @param majorityRuns whether enough hosts responded to elect a leader
  */
 record KnownCatalogues(@Nullable CatalogueState latest, boolean majorityRuns) {
     private static final Duration MAX_WAIT = Duration.ofSeconds(3);
@@ -35,7 +36,7 @@ record KnownCatalogues(@Nullable CatalogueState latest, boolean majorityRuns) {
         }
     }
 
-    /** Asks the hosts at these addresses at once, and blocks until each has answered or timed out. */
+    /** Asks the hosts at the given addresses concurrently, and blocks until each has responded or timed out. */
     static KnownCatalogues ask(OperatorCalls calls, MembersReply found, Map<Long, String> addresses)
             throws IOException {
         Duration limit = Collections.min(List.of(MAX_WAIT, calls.timeout().dividedBy(2)));

@@ -41,9 +41,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Restores groups into a running cluster; see {@link RestoreStep}. Blocks the calling thread. Used once. */
+/**
+ * The client side of restoring groups from a backup into a running cluster. See {@link RestoreStep} for the protocol.
+ * Blocks the calling thread, and can be used only once.
+ */
 public final class LiveRestore {
-    /** A fifth of the time for which the hosts keep what they have got. */
+    /**
+     * How often the uploaded data is renewed. This is a fifth of the time for which hosts keep data that is not
+     * renewed.
+     */
     private static final long RENEWAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final int SKIP_BYTES = 64 << 10;
@@ -53,7 +59,7 @@ public final class LiveRestore {
     private final World world;
     private final MembersReply hosts;
 
-    /** The keys that each host has begun to store. */
+    /** For each host, the keys of the restored logs whose upload has started. */
     private final Map<Long, List<Long>> keys = new TreeMap<>();
 
     private final List<LastEvent> lastEvents = new ArrayList<>();
@@ -61,7 +67,7 @@ public final class LiveRestore {
     private final ReplacedReplicas replaced;
     private long renewedNanos;
 
-    /** Asks for the hosts. */
+    /** Prepares a restore by fetching the list of hosts. */
     public LiveRestore(OperatorCalls calls, PendingRequests root, World world) throws IOException {
         this.calls = calls;
         this.root = root;
@@ -72,7 +78,7 @@ public final class LiveRestore {
         renewedNanos = world.clock().nanoTime();
     }
 
-    /** The declaration of an existing group, or of a shard's set. */
+    /** Returns the declaration of an existing group. For a shard, returns the declaration of its shard set. */
     public Declaration declarationOf(String group) throws IOException {
         GroupLocations.Location found = replaced.locate(List.of(group)).stream()
                 .findFirst()
@@ -83,10 +89,10 @@ public final class LiveRestore {
     }
 
     /**
-     * Restores the groups of a request.
+     * Restores the groups named in a request.
      *
-     * @param backups the backups of groups, one after the other
-     * @param wanted whether each of those is restored, or passed over
+     * @param backups the concatenated backups of the groups
+     * @param wanted for each backup in the stream, whether to restore it or skip it
      */
     public void run(
             RestoreStep.Request request,
@@ -116,7 +122,8 @@ public final class LiveRestore {
             }
             requireEnd(backups, each);
             if (required.level() > Version.PLACEMENT.level()) {
-                // Any host may get a replica. The catalogue's command requires only its own level.
+                // Require the backup's format level of all hosts, since any of them may get a replica. The catalogue
+                // command alone requires only its own level.
                 await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
                         .thenApply(done -> true));
             }
@@ -166,7 +173,10 @@ public final class LiveRestore {
         reader.readEntries(entry -> renewIfDue());
     }
 
-    /** Reads the groups after the last wanted one, to refuse a stream that was cut short, and to let a pipe's writer finish. */
+    /**
+     * Reads the rest of the stream after the last wanted group. This detects a truncated stream, and lets the writer of
+     * a pipe finish.
+     */
     private void requireEnd(InputStream backups, Iterator<Boolean> unwanted) throws EOFException, StorageException {
         try {
             for (; unwanted.hasNext(); unwanted.next()) {
@@ -175,11 +185,12 @@ public final class LiveRestore {
         } catch (EOFException e) {
             throw e;
         } catch (IOException e) {
-            // Damage here spares the wanted groups, whose checksums were right. The next renewal repeats a failed one.
+            // Ignore corruption here, because the wanted groups have passed their checksums. A failed renewal is
+            // retried by the next renewal.
         }
     }
 
-    /** Returns the version that the group requires. */
+    /** Uploads one group's restored snapshot and log to its host, and returns the version that the group requires. */
     private Version send(
             Backup.Reader reader, Founding founding, Found plan, boolean publishes, StoreRevisions revisions)
             throws IOException, StartException, StorageException {
@@ -241,7 +252,7 @@ public final class LiveRestore {
             try {
                 call(host, RestoreStep.ABORT.to(host).ids(begun));
             } catch (IOException e) {
-                // The host drops them by itself later.
+                // Ignore the error: the host discards the uploaded data automatically later.
             }
         });
     }
@@ -250,7 +261,9 @@ public final class LiveRestore {
         return Attempt.forwardedTimeout(calls.timeout().toNanos());
     }
 
-    /** Calls a host, or with 0 the one that was found first. */
+    /**
+     * Calls the given host and waits for its response. A {@code host} of 0 selects the host that was contacted first.
+     */
     private byte[] call(long host, ByteWriter request) throws IOException {
         String address = host == 0
                 ? hosts.address()

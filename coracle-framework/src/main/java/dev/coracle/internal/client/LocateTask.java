@@ -8,7 +8,10 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 
-/** Succeeds as soon as a {@link GroupLocator} has located its group. It never leaves the client. */
+/**
+ * A task that succeeds as soon as a {@link GroupLocator} has located its group. The task is never sent over the
+ * network.
+ */
 record LocateTask() implements VoidTask {
     @Override
     public CallKind kind() {

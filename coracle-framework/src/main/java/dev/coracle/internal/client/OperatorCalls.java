@@ -54,8 +54,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requests of a {@code ClusterClient} that go to specific members instead of the leader. Each fails at its deadline
- * or when the client is closed.
+ * Sends those requests of a {@code ClusterClient} that go to specific members instead of the leader. Each request fails
+ * at its deadline, or when the client is closed.
  */
 public final class OperatorCalls {
     static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
@@ -64,10 +64,13 @@ public final class OperatorCalls {
 
     private static final int MAX_PENDING = 1024;
 
-    /** How much later than another member the first address may reply and still be the source of a backup. */
+    /** How long a backup waits for the first configured address before using another member as its source. */
     private static final long FIRST_ADDRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
-    /** The reply to a snapshot request. Older members do not catch up with the leader first. */
+    /**
+     * The response to a snapshot request. A member of an older version takes the snapshot without first catching up
+     * with the leader.
+     */
     private record SnapshotReply(long index, boolean byOlderMember) {
         static SnapshotReply decode(byte[] reply) throws MalformedException {
             return new SnapshotReply(new ByteReader(reply).int64("index"), reply.length == Long.BYTES);
@@ -81,7 +84,10 @@ public final class OperatorCalls {
     private final Duration timeout;
     private final AtomicLong numbers = new AtomicLong();
 
-    /** The thread that removes a promise completes it. Timers hold only its number, so they retain no results. */
+    /**
+     * The pending requests, by number. The thread that removes a promise must complete it. Timers refer to requests
+     * only by number, so that they do not keep results in memory.
+     */
     private final ConcurrentSkipListMap<Long, Promise<?>> pending = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
@@ -103,7 +109,10 @@ public final class OperatorCalls {
         return run(timeout, () -> find().thenCompose(this::reports));
     }
 
-    /** Asks all members, and on hosts all their groups. */
+    /**
+     * Checks whether a member can be stopped safely, based on the status of all members and, for hosts, of all their
+     * groups.
+     */
     public CompletableFuture<StopCheck> canStop(long id) {
         return run(
                 timeout,
@@ -121,7 +130,10 @@ public final class OperatorCalls {
                                 : CompletableFuture.completedFuture(StopSurvey.ofMember(id, reports)))));
     }
 
-    /** Asks one member for its status, which members of all versions tell only to administrators. */
+    /**
+     * Checks that this client has the administrator role by requesting one member's status, which every version gives
+     * only to administrators.
+     */
     public CompletableFuture<Boolean> checkAdministrator() {
         return run(
                 timeout,
@@ -143,7 +155,7 @@ public final class OperatorCalls {
     }
 
     private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
-        // An unresponsive member must be reported as such before the whole request times out.
+        // Use a shorter timeout, so that an unresponsive member is reported as such before the whole request times out.
         Duration statusTimeout = Collections.min(List.of(StatusCall.TIMEOUT, timeout.dividedBy(2)));
         List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
                 .map(member -> StatusCall.ask(caller, found.clusterId(), member, statusTimeout))
@@ -152,7 +164,7 @@ public final class OperatorCalls {
                 .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Asks any host, preferably one that knows a leader, about itself and its groups. */
+    /** Requests the status of one host and its groups, preferably from a host that knows a leader. */
     public CompletableFuture<HostStatus> hostStatus() {
         return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), found.address())));
     }
@@ -169,7 +181,10 @@ public final class OperatorCalls {
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
 
-    /** Asks the leader of the hosts, because it votes and therefore has a replica of each group that runs on every host. */
+    /**
+     * Balances the groups' leaders across the hosts. The request goes to the root group's leader, because that host is
+     * a voter and therefore has a replica of each group that runs on every host.
+     */
     public CompletableFuture<Integer> balanceLeaders() {
         byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
         return run(
@@ -191,7 +206,7 @@ public final class OperatorCalls {
     public CompletableFuture<Verification> verify(PendingRequests requests, Duration limit) {
         long nowNanos = requests.route().nanoTime();
         long limitNanos = requests.deadline(limit) - nowNanos;
-        // Slow members must be reported as such before the whole request times out.
+        // Use an earlier deadline, so that slow members are reported as such before the whole request times out.
         long deadlineNanos = nowNanos + Attempt.forwardedTimeout(limitNanos);
         return run(
                 Duration.ofNanos(limitNanos),
@@ -211,14 +226,15 @@ public final class OperatorCalls {
         return run(
                 SNAPSHOT_TIMEOUT,
                 () -> find()
-                        // A cluster of raft-rs's dialect takes snapshots, but refuses to list its members.
+                        // Go on without the member list: a cluster in raft-rs's dialect refuses to list its members,
+                        // but can take snapshots.
                         .exceptionallyCompose(error -> cluster.acceptsAnyClusterAt(address)
                                         && failedWith(CallException.Kind.REFUSED, error)
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> {
-                            // The application may have made the member up from an address, and then means whoever
-                            // listens there.
+                            // Check the member ID only if the cluster lists it. The application may have built the
+                            // Member from an address alone, meaning whichever member listens there.
                             boolean listed = found.list().members().stream()
                                     .anyMatch(other -> other.id() == member.id()
                                             && other.address().equals(address));
@@ -231,7 +247,7 @@ public final class OperatorCalls {
                         .thenApply(SnapshotReply::index));
     }
 
-    /** Lets a hosted replica take a snapshot, and gives its index. */
+    /** Makes a hosted replica take a snapshot. The future completes with the snapshot's index. */
     CompletableFuture<Long> snapshotOfReplica(long clusterId, Member member) {
         return takeSnapshot(clusterId, member.id(), member.address()).thenApply(SnapshotReply::index);
     }
@@ -242,7 +258,10 @@ public final class OperatorCalls {
                 .thenApply(Calls.decoding(address, SnapshotReply::decode));
     }
 
-    /** Makes an older member's snapshot cover the highest commit index that any member reports. */
+    /**
+     * Takes further snapshots on a member of an older version if necessary, so that its snapshot covers the highest
+     * commit index that any member reports.
+     */
     private CompletableFuture<SnapshotReply> coverCommitted(
             MembersReply found, long id, String address, SnapshotReply first) {
         long clusterId = found.clusterId();
@@ -254,7 +273,8 @@ public final class OperatorCalls {
             byte[] request = Calls.awaitAppliedRequest(id, commit, Attempt.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, id, address))
-                    // That snapshot may have been in progress already; the next one cannot have been.
+                    // If the index is still too low, that snapshot was already in progress. The next one is certain to
+                    // be new.
                     .thenCompose(taken -> taken.index >= commit
                             ? CompletableFuture.completedFuture(taken)
                             : takeSnapshot(clusterId, id, address));
@@ -262,9 +282,10 @@ public final class OperatorCalls {
     }
 
     /**
-     * Runs an operation that takes a snapshot, on any one member. If a member fails or exceeds the request timeout, the next
-     * one is asked as well, since its disk may hang. But the snapshot may also be what stops or hangs a member, so the
-     * operation goes on only while the state machines of all that have got it still respond.
+     * Runs an operation that takes a snapshot on any one member. If a member fails or exceeds the request timeout,
+     * perhaps because its disk hangs, the next member is asked as well. However, the snapshot itself may be what
+     * crashes or hangs a member. Another member is therefore asked only if the state machines of all members asked so
+     * far still respond.
      */
     <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
         return run(
@@ -282,8 +303,8 @@ public final class OperatorCalls {
                                     order,
                                     timeout.toNanos(),
                                     address -> cluster.ask(address)
-                                            // A member that is stuck already must not be mistaken for a victim of this
-                                            // operation.
+                                            // Probe the member first, so that one that is already stuck is not mistaken
+                                            // for a victim of this operation.
                                             .thenCompose(member -> probeStateMachine(member)
                                                     .thenCompose(responds -> requireUnharmed(asked))
                                                     .thenCompose(unharmed -> {
@@ -316,7 +337,9 @@ public final class OperatorCalls {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** Fails if a member has stopped, or its state machine is stuck. Too many clients are no sign of either. */
+    /**
+     * Checks that a member is running and that its state machine is not stuck. An overloaded member passes the check.
+     */
     private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
         Duration limit = timeout.dividedBy(2);
         byte[] request = Calls.awaitAppliedRequest(RawNode.NONE, 0, Attempt.forwardedTimeout(limit.toNanos()));
@@ -326,7 +349,11 @@ public final class OperatorCalls {
                         : CompletableFuture.failedFuture(error));
     }
 
-    /** A restored member gets the id of the backup's source, so a slow first connection should not change it. */
+    /**
+     * Selects the member at the first configured address as the backup's source, unless that member is slow or knows no
+     * leader. A restored member takes the ID of the source, so the choice should not depend on which connection opens
+     * first.
+     */
     private CompletableFuture<MembersReply> preferFirstAddress(MembersReply found) {
         return StaggeredCalls.first(
                 worker,
@@ -337,7 +364,10 @@ public final class OperatorCalls {
                         : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
     }
 
-    /** Flushes a complete backup, and tells a member of it, who tells the others. Blocks the calling thread. */
+    /**
+     * Flushes a completed backup and reports its completion to one member, which informs the others. Blocks the calling
+     * thread.
+     */
     void recordBackup(String source, OutputStream out) throws IOException {
         if (!LastBackup.flush(out)) {
             return;
@@ -354,7 +384,7 @@ public final class OperatorCalls {
                             address -> call(
                                     cluster.id(), address, CallKind.LAST_BACKUP, LastBackup.completion(), timeout))));
         } catch (IOException e) {
-            // The backup is good nevertheless, and older members keep no such record.
+            // The backup is still valid, and members of older versions do not record backup times.
             LOG.debug("no member has recorded the time of the backup: {}", e.getMessage());
         }
     }
@@ -363,14 +393,15 @@ public final class OperatorCalls {
         return timeout;
     }
 
-    /** Fails unless a member of this cluster answers at the address. */
+    /** Requests the member list from an address. The future fails unless a member of this client's cluster responds. */
     CompletableFuture<MembersReply> ask(String address) {
         return run(timeout, () -> cluster.ask(address));
     }
 
     /**
-     * Searches twice after a timeout: one lost or slow reply should not fail the request. A first contact, which is slow in a throttled
-     * process, is repeated only if the request has time for two, so that its failure still names the addresses.
+     * Finds any member of the cluster. A search that times out is retried once, so that one lost or slow response does
+     * not fail the request. The first contact can be slow in a throttled process. It is retried only if the request has
+     * time for both searches, so that the error still names the addresses.
      */
     CompletableFuture<MembersReply> find() {
         boolean hasTime = timeout.compareTo(ClusterBinding.FIRST_CALL_TIMEOUT.multipliedBy(3)) >= 0;
@@ -380,7 +411,7 @@ public final class OperatorCalls {
                                 : CompletableFuture.failedFuture(error));
     }
 
-    /** Returns whether any call of a failed search failed with this kind. */
+    /** Returns whether any call of a failed search failed with the given kind of error. */
     private static boolean failedWith(CallException.Kind kind, Throwable error) {
         return Calls.cause(error) instanceof ClientSearch.NoReplyException search && search.includes(kind);
     }
@@ -394,7 +425,10 @@ public final class OperatorCalls {
         return Calls.send(caller, clusterId, address, kind, request, limit);
     }
 
-    /** A call that only hosts know. A release without kinds of clusters has let the client in, and cannot read it. */
+    /**
+     * Sends a call that only hosts support. A standalone member of an older release accepts the client but cannot read
+     * the call, and that error is replaced with an explanation.
+     */
     CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
         return call(clusterId, address, kind, request, timeout)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(
@@ -406,7 +440,7 @@ public final class OperatorCalls {
                                 : error));
     }
 
-    /** A call that may take as long as a snapshot, but fails early if the member stops answering pings. */
+    /** Sends a call that may take as long as a snapshot, but fails early if the member stops responding to pings. */
     CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, CallKind kind, byte[] request) {
         CompletableFuture<byte[]> call = call(clusterId, address, kind, request, SNAPSHOT_TIMEOUT);
         CompletableFuture<byte[]> result = call.copy();
@@ -436,7 +470,7 @@ public final class OperatorCalls {
                 TimeUnit.SECONDS.toNanos(1));
     }
 
-    /** Completes after a time. */
+    /** Returns a future that completes after the given delay. */
     CompletableFuture<Done> pause(long nanos) {
         return run(timeout.plusNanos(nanos), () -> {
             CompletableFuture<Done> over = new CompletableFuture<>();
@@ -445,7 +479,10 @@ public final class OperatorCalls {
         });
     }
 
-    /** Waits in steps that double, so that the many finished calls of a backup do not leave their timers for an hour. */
+    /**
+     * Fails a request when its time limit expires. The timer is rescheduled at doubling intervals, so that the many
+     * completed calls of a backup do not each leave a one-hour timer behind.
+     */
     private void expireAfter(long number, Duration limit, long passedNanos) {
         long stepNanos = Math.min(limit.toNanos() - passedNanos, Math.max(timeout.toNanos(), passedNanos));
         if (stepNanos <= 0) {
@@ -455,7 +492,10 @@ public final class OperatorCalls {
         }
     }
 
-    /** Starts a request on the worker, and returns a future that may be handed to the application. */
+    /**
+     * Starts a request on the worker thread with a time limit, and returns a future that is safe to hand to the
+     * application.
+     */
     <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
         Promise<T> promise = origin.newPromise();
         long number = numbers.incrementAndGet();

@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An operator's requests about groups and the places of their replicas. They go to the leader of the hosts if there is one, since it does the planning. */
+/**
+ * Sends an operator's requests that manage groups and the placement of their replicas. Requests go to the root group's
+ * leader if there is one, because that host plans the placement.
+ */
 public record PlacementClient(OperatorCalls calls) {
     public CompletableFuture<PlacementStatus> status() {
         return call(CallKind.PLACEMENT, new ByteWriter(), PlacementCall::decode);
@@ -61,7 +64,10 @@ public record PlacementClient(OperatorCalls calls) {
                 });
     }
 
-    /** Leaves the host time to fail with its own reason. */
+    /**
+     * Appends a timeout to a request. The timeout is 90% of the client's, so that the host can respond with a specific
+     * error first.
+     */
     ByteWriter timed(ByteWriter request) {
         return request.int64(calls.timeout().toNanos() / 10 * 9);
     }
@@ -88,7 +94,10 @@ public record PlacementClient(OperatorCalls calls) {
                                         .thenApply(Calls.decoding(host.address(), decoder)))));
     }
 
-    /** Fails with an {@link IOException}, which says so if the host does not know the call. */
+    /**
+     * Converts a call's error to an {@link IOException}, whose message explains the problem if the host's version does
+     * not support the call.
+     */
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
                 Calls.isUnknownKind(kind, Calls.text(error))

@@ -17,12 +17,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
-/** The replicas that a {@link LiveRestore} replaces. They answer queries until their hosts have heard of it. Blocks the calling thread. */
+/**
+ * Waits for the old replicas that a {@link LiveRestore} replaces to stop. An old replica keeps serving queries until
+ * its host learns of the restore. Blocks the calling thread.
+ */
 final class ReplacedReplicas {
     private final OperatorCalls calls;
     private final MembersReply hosts;
 
-    /** The foundings that end a replica, by the id of its host. */
+    /** For each host ID, the restored groups that replace a replica on that host. */
     private final Map<Long, List<Founding>> byHost = new TreeMap<>();
 
     ReplacedReplicas(OperatorCalls calls, MembersReply hosts) {
@@ -30,7 +33,7 @@ final class ReplacedReplicas {
         this.hosts = hosts;
     }
 
-    /** Leaves out the groups that do not exist. */
+    /** Returns the locations of the named groups, omitting groups that do not exist. */
     List<GroupLocations.Location> locate(List<String> names) throws IOException {
         List<GroupLocations.Location> found = new ArrayList<>();
         for (int first = 0; first < names.size(); first += GroupLocations.MAX_NAMES) {
@@ -45,7 +48,7 @@ final class ReplacedReplicas {
         return found;
     }
 
-    /** Notes where they are, just before the restore takes effect. */
+    /** Records which hosts run the old replicas. Called just before the restore takes effect. */
     void find(List<Founding> foundings, LongPredicate answers) throws IOException {
         Map<String, Founding> replacing = new TreeMap<>();
         foundings.stream()
@@ -60,7 +63,10 @@ final class ReplacedReplicas {
         }
     }
 
-    /** Gives up a host that is silent. The restore was refused unless those are a minority of each group. */
+    /**
+     * Waits until the old replicas have stopped, skipping unresponsive hosts. Those hosts hold only a minority of each
+     * group's replicas, or the restore would have been refused.
+     */
     void awaitStops() {
         for (Member host : hosts.list().members()) {
             for (Founding founding : byHost.getOrDefault(host.id(), List.of())) {
@@ -71,7 +77,10 @@ final class ReplacedReplicas {
         }
     }
 
-    /** A host whose old replica is still shutting down refuses, with the reason for that stop. */
+    /**
+     * Waits for one old replica to stop, and returns false if its host is unresponsive. A refusal counts as success,
+     * because a host refuses the call while its old replica is shutting down.
+     */
     private boolean maybeAwait(Member host, Founding founding) {
         byte[] request = RestoreStep.AWAIT
                 .to(host.id())

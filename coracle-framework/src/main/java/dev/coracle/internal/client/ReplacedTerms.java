@@ -24,15 +24,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds terms above those of the groups that a {@link LiveRestore} replaces, so that the ids of events rise whatever this machine's clock
- * says. A deleted group has left no term, so the hosts' clocks count too. Blocks the calling thread.
+ * Chooses the first term of each group that a {@link LiveRestore} restores. The term is higher than any term of the
+ * replaced group, so that event IDs keep increasing even if this machine's clock is wrong. The hosts' clocks are
+ * considered too, because a deleted group leaves no term behind. Blocks the calling thread.
  */
 final class ReplacedTerms {
     private final OperatorCalls calls;
     private final MembersReply hosts;
     private final World world;
 
-    /** The highest term of any replica, by the cluster id of its group. */
+    /** The highest term of any replica, by the cluster ID of its group. */
     private final Map<Long, Long> terms = new HashMap<>();
 
     private final Set<Long> answered = new HashSet<>();
@@ -46,7 +47,12 @@ final class ReplacedTerms {
         this.world = world;
     }
 
-    /** @param aheadMillis null if the host does not tell its time */
+    /**
+     * One host's clock offset and the terms of its replicas.
+     *
+     * @param aheadMillis how far the host's clock is ahead of this machine's, or null if the host did not report its
+     *     time
+     */
     private record Answer(@Nullable Long aheadMillis, List<Map.Entry<Long, Long>> terms) {}
 
     void ask() throws IOException {
@@ -58,7 +64,7 @@ final class ReplacedTerms {
                 answers.add(FetchedData.await(host.getValue()));
                 answered.add(host.getKey());
             } catch (IOException silent) {
-                // The hosts refuse to replace a group while half of its replicas are silent.
+                // Skip the host. The hosts refuse to replace a group while half of its replicas are unresponsive.
             }
         }
         if (answers.isEmpty()) {
@@ -90,7 +96,10 @@ final class ReplacedTerms {
                 in.list("replicas", each -> Map.entry(each.int64("clusterId"), each.int64("term"))));
     }
 
-    /** Its status has the terms of the replicas that run. */
+    /**
+     * Gets the terms from a host of an older version by reading its status, which lists the term of each running
+     * replica.
+     */
     private CompletableFuture<Answer> askOlder(Member host) {
         return calls.askHost(hosts.clusterId(), host.address())
                 .thenApply(status -> new Answer(
@@ -104,7 +113,7 @@ final class ReplacedTerms {
         return answered.contains(host);
     }
 
-    /** The lowest first term of a restored group. */
+    /** Returns the lowest term with which the given restored group may start. */
     long above(Founding founding) {
         return Refounding.firstTerm(terms.getOrDefault(founding.replaced(), 0L), world.timeMillis() + aheadMillis);
     }

@@ -4,7 +4,10 @@ import dev.coracle.Codec;
 import dev.coracle.internal.records.Results;
 import org.jspecify.annotations.Nullable;
 
-/** A client's result codec that removes the wrapping of {@link Codec#nullable} if the members announce it. */
+/**
+ * A client's result codec that removes the wrapping added by {@link Codec#nullable}, if the members report that they
+ * use it.
+ */
 public final class ResultUnwrapper<R extends @Nullable Object>
         implements Codec.LenientForResults<R>, Results.Delegating {
     private final Codec<R> plain;
@@ -18,7 +21,10 @@ public final class ResultUnwrapper<R extends @Nullable Object>
         this.cluster = cluster;
     }
 
-    /** Adapts only the codecs that are known not to unwrap. An application's codec may do that itself. */
+    /**
+     * Returns an unwrapping codec if {@code results} is known not to unwrap results itself. Other codecs are returned
+     * unchanged, because an application's codec may already unwrap them.
+     */
     public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClusterBinding cluster) {
         return results instanceof Codec.Plain ? new ResultUnwrapper<>(results, cluster) : results;
     }

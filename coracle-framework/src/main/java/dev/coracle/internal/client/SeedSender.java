@@ -15,11 +15,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 
-/** Sends the log of one restored group to its host, in pieces. Blocks the calling thread. */
+/** Uploads the snapshot and log of one restored group to its host, in chunks. Blocks the calling thread. */
 final class SeedSender implements RestoredLog.Snapshots, Backup.EntrySink {
     private static final int PIECE_BYTES = 256 << 10;
 
-    /** Makes a call, and waits for its success. */
+    /** Sends one request to the host and waits until it has succeeded. */
     interface Line {
         void send(ByteWriter request) throws IOException;
     }

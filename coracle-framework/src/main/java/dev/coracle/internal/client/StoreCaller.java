@@ -13,27 +13,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caller of a store's client, whose addresses may be those of single members or of hosts. Each refuses calls that expect the
- * other kind, unread. So until the client is bound to a cluster, a call that a host has refused is sent again as one for hosts.
- * Thread-safe.
+ * The RPC caller of a store's client, which does not know in advance whether its addresses belong to standalone members
+ * or to hosts. Each kind of process refuses calls meant for the other kind without reading them. Until the client is
+ * bound to a cluster, a call that a host refuses is therefore resent as a call for hosts. Thread-safe.
  */
 public final class StoreCaller implements Caller {
     private final Caller members;
     private final Supplier<Caller> newHostCaller;
     private volatile @Nullable ClusterBinding cluster;
 
-    /** Opened when the first host has answered. Written under this, like {@link #closed}. */
+    /**
+     * The caller for hosts, opened when the first host responds. Written while holding {@code this}, as is
+     * {@link #closed}.
+     */
     private volatile @Nullable Caller hosts;
 
     private boolean closed;
 
-    /** @param callers opens a caller for a kind of cluster */
+    /**
+     * Creates a caller that initially expects standalone members.
+     *
+     * @param callers opens a caller for a given kind of cluster
+     */
     public StoreCaller(Function<String, Caller> callers) {
         members = callers.apply(Kinds.STORE);
         newHostCaller = () -> callers.apply(Kinds.HOST);
     }
 
-    /** Sets whose cluster decides the kind of the calls. */
+    /** Sets the cluster binding that determines whether calls go to standalone members or to hosts. */
     void follow(ClusterBinding binding) {
         cluster = binding;
     }
@@ -76,7 +83,7 @@ public final class StoreCaller implements Caller {
         if (hosts == null && !closed) {
             hosts = newHostCaller.get();
         }
-        // A closed caller fails every call.
+        // After close, fall back to the closed caller for members, which fails every call.
         return Objects.requireNonNullElse(hosts, members);
     }
 

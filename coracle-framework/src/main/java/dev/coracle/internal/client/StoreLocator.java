@@ -6,9 +6,12 @@ import dev.coracle.internal.route.Destination;
 import dev.coracle.internal.route.Locator;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the leader for a store's client, whose cluster may turn out to be one of single members or of hosts. */
+/**
+ * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
+ * of standalone members or of hosts.
+ */
 record StoreLocator(ClusterBinding cluster, Locator members, Locator group) implements Locator {
-    /** Hosts declare the store under the name of its kind, which is also the name of its type. */
+    /** The store's group on hosts. Its name, type and kind are all the same string. */
     static final ExpectedGroup GROUP = new ExpectedGroup(Kinds.STORE, Kinds.STORE, Kinds.STORE, "", 0);
 
     private boolean isHosted() {
@@ -19,7 +22,7 @@ record StoreLocator(ClusterBinding cluster, Locator members, Locator group) impl
     public @Nullable Destination locate(Attempt<?> attempt, long nowNanos) {
         if (!isHosted()) {
             Destination leader = members.locate(attempt, nowNanos);
-            // Asked again, since the kind may have become known together with this leader.
+            // Check the cluster's kind again, because it may have become known together with this leader.
             if (leader == null || !isHosted()) {
                 return leader;
             }

@@ -7,7 +7,10 @@ import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 
-/** Succeeds when the group has a leader that has committed in its term. It logs nothing. */
+/**
+ * A task that succeeds once the group has a leader that has committed an entry in its own term. The task writes nothing
+ * to the log.
+ */
 public record AwaitLeaderTask() implements VoidTask {
     @Override
     public CallKind kind() {

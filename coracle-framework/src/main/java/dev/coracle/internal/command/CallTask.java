@@ -11,14 +11,14 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call to the leader's {@code DecidingStateMachine}.
+ * A task that calls the leader's {@code DecidingStateMachine}.
  *
- * @param receiver null in a client, and if the machine takes no calls
+ * @param receiver handles the call on the leader; null in a client, or if the state machine accepts no calls
  */
 public record CallTask<R extends @Nullable Object>(
         byte[] request, Mode mode, Codec<R> results, CallTask.@Nullable Receiver<R> receiver)
         implements MachineTask<R> {
-    /** Takes calls on the leader. */
+    /** Handles calls to the state machine on the leader. */
     public interface Receiver<R extends @Nullable Object> {
         void submit(CallTask<R> call, long deadlineNanos, Reply<R> reply);
     }

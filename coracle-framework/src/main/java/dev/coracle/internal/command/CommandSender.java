@@ -43,8 +43,8 @@ public final class CommandSender<C, R extends @Nullable Object> {
      * The settings for encoding and validating commands.
      *
      * @param check refuses a command by throwing {@link CommandRefusedException}
-     * @param needs returns what a command needs
-     * @param nonces supplies the nonce of a new session's id
+     * @param needs returns a command's requirements, such as the minimum cluster version
+     * @param nonces supplies the nonce for a new session's ID
      * @param maxEntryBytes the maximum size of an encoded command
      * @param name maps a setting to its name in error messages
      */
@@ -82,7 +82,10 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return send(command, timeout, (data, needed) -> new ProposeWithIndexTask<>(data, needed, options.results));
     }
 
-    /** Replicates a command of Coracle's own. The reply does not wait for the application's callback executor, and must not block. */
+    /**
+     * Replicates one of Coracle's internal commands. {@code reply} is invoked directly rather than on the application's
+     * callback executor, and must not block.
+     */
     public void proposeOwn(C command, Reply<R> reply) {
         Needs needed = options.needs.apply(command);
         byte[] data = options.format.wrap(options.commands.encode(command));
@@ -107,7 +110,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return send(task.apply(options.format.wrap(bytes), needed), needed, bytes.length, timeout);
     }
 
-    /** Replicates a command unless one with its key has been applied. */
+    /** Replicates a command, unless a command with the same idempotency key has already been applied. */
     public CompletableFuture<R> propose(C command, Once once, Duration timeout) {
         byte[] key = once.key().getBytes(StandardCharsets.UTF_8);
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
@@ -177,7 +180,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return promise;
     }
 
-    /** The reason why a command must not enter the log, or null if it is valid. */
+    /** Returns the reason why a command must not be appended to the log, or null if the command is valid. */
     private @Nullable Failure refusal(C command, byte[] bytes) {
         if (bytes.length > options.maxEntryBytes) {
             return tooLarge("command", bytes.length);
@@ -199,7 +202,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     // ---- sessions
 
-    /** Opens a session; {@code handle} makes the application's view of it. */
+    /** Opens a client session. The future completes with the object that {@code handle} creates for the new session. */
     public <T> CompletableFuture<T> openSession(Function<SessionWindow, T> handle) {
         Promise<T> promise = requests.newPromise();
         PendingRequests.Request<T> pending = requests.newCommand(promise, 0);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A task that replicates an application command and returns the state machine's result. */
 public abstract class CommandTask<R extends @Nullable Object> implements LeaderTask<R> {
-    /** The command in its envelope. */
+    /** The encoded command, including its envelope. */
     public final byte[] data;
 
     final Needs needed;
@@ -56,14 +56,17 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
         return Results.decode(results, in.rest(), written);
     }
 
-    /** Passes on the outcome of a command that is applied at most once. */
+    /**
+     * Completes {@code reply} with the outcome of a deduplicated command, which is a new result, a refusal, or the
+     * cached result of an earlier try.
+     */
     @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
     final void complete(@Nullable Object outcome, Reply<R> reply) {
         if (outcome instanceof Sessions.Outcome.Applied applied) {
             reply.done((R) applied.result());
         } else if (outcome instanceof Sessions.Outcome.Refused refused) {
             Failure failure = Replies.failure(refused.kind(), refused.text());
-            // An expired session has no record of the sequence number.
+            // An expired session has no record of the sequence number, so its refusal says nothing about earlier tries.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionReply.refuse(reply, failure);
             } else {

@@ -8,9 +8,13 @@ import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** Replicates a command with a key. */
+/** Replicates a command that has an idempotency key. */
 public final class KeyedProposeTask<R extends @Nullable Object> extends CommandTask<R> {
-    /** @param data an {@code EffectEntry.Keyed}, whose expiry the leader sets */
+    /**
+     * Creates the task for an encoded command.
+     *
+     * @param data an encoded {@code EffectEntry.Keyed}, whose expiry time is set by the leader
+     */
     public KeyedProposeTask(byte[] data, Needs needed, Codec<R> results) {
         super(data, needed, results);
     }
@@ -22,7 +26,7 @@ public final class KeyedProposeTask<R extends @Nullable Object> extends CommandT
 
     @Override
     public boolean isIdempotent() {
-        return true; // The key deduplicates retries.
+        return true; // The idempotency key deduplicates retries.
     }
 
     @Override

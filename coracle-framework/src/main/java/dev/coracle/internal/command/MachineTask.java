@@ -9,7 +9,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import org.jspecify.annotations.Nullable;
 
-/** A task whose result comes from the state machine, and travels in the application's codec. */
+/** A task whose result comes from the state machine and is encoded with the application's codec. */
 interface MachineTask<R extends @Nullable Object> extends LeaderTask<R> {
     Codec<R> results();
 

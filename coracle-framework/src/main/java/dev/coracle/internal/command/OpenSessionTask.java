@@ -13,9 +13,9 @@ import dev.coracle.node.Reply;
 import java.util.Objects;
 
 /**
- * Opens a client's session.
+ * Opens a client session.
  *
- * @param nonce becomes part of the session id
+ * @param nonce a value that becomes part of the session ID
  */
 public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
     /** The reason for refusing sessions during an upgrade. */

@@ -10,12 +10,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Replicates a command. */
 public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R> {
-    /** For a command that needs no version. */
+    /** Creates the task for a command that requires no particular cluster version. */
     public ProposeTask(byte[] data, Codec<R> results) {
         this(data, Needs.USUAL, results);
     }
 
-    /** @param data the command in its envelope */
+    /**
+     * Creates the task for a command with the given requirements.
+     *
+     * @param data the encoded command, including its envelope
+     */
     public ProposeTask(byte[] data, Needs needed, Codec<R> results) {
         super(data, needed, results);
     }
@@ -39,7 +43,10 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
         local.propose(data, needed, deadlineNanos, (Reply<@Nullable Object>) (Reply<?>) reply);
     }
 
-    /** Refuses empty data, which would never reach the state machine. Occurs only in a dialect without envelopes. */
+    /**
+     * Fails {@code reply} and returns true if the data is empty, because an empty entry never reaches the state
+     * machine. Data can be empty only in a dialect without envelopes.
+     */
     public static boolean refusesEmpty(byte[] data, Reply<?> reply) {
         if (data.length == 0) {
             reply.failed(Replies.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));

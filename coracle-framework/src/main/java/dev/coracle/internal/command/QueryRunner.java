@@ -25,20 +25,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts clients' queries to the state machine, and ends those that it does not answer by their deadlines. Thread-safe.
+ * Runs clients' queries on the state machine, and fails queries that do not complete by their deadlines. Thread-safe.
  *
- * <p>Clients repeat their queries at a new leader, so one that hangs would hang every member in turn. Invariant: a query
- * begins only in the term in which it arrived, and while this member leads. Once the member has lost leadership, at most one
- * query is therefore in the state machine. The member names it to clients that ask, and refuses it for good if it hangs.
+ * <p>Clients retry queries on a new leader, so a query that hangs could hang every member in turn. To prevent this, a
+ * query starts only while this member is the leader, and only in the term in which it arrived. After the member loses
+ * leadership, at most one query is therefore still running in the state machine. The member reports that query to
+ * clients, and refuses it permanently if it hangs.
  */
 public final class QueryRunner<C, R extends @Nullable Object> {
-    /** How often the deadlines of unanswered queries are checked. */
+    /** How often the deadlines of pending queries are checked. */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** After this time a query counts as slow. Before, a client may confuse it with its own, equal query. */
+    /**
+     * How long a query must run before it is reported as slow. If it were reported earlier, a client could confuse it
+     * with its own identical query.
+     */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Less than the three election timeouts after which the node hands leadership over because of a query. */
+    /**
+     * The number of election timeouts after which a query counts as hanging. Must be less than the three after which
+     * the node gives up leadership because of a blocked query.
+     */
     private static final int HANG_TIMEOUTS = 2;
 
     private final StateMachine<C, R> machine;
@@ -47,10 +54,13 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final NodeSlot node;
     private final long hangNanos;
 
-    /** The query that occupies the applier thread, or null. */
+    /** The query that is running on the applier thread, or null. */
     private volatile @Nullable Running running;
 
-    /** By deadline. The thread that removes a query replies to it. Guarded by itself, like the fields below. */
+    /**
+     * The pending asynchronous queries, ordered by deadline. The thread that removes a query must respond to it. The
+     * set is the lock for itself and for the fields below.
+     */
     private final NavigableSet<Unanswered> unanswered = new TreeSet<>((first, second) -> Long.signum(
             first.deadlineNanos != second.deadlineNanos
                     ? first.deadlineNanos - second.deadlineNanos
@@ -58,10 +68,13 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     private long lastNumber;
 
-    /** Whether a check is scheduled. */
+    /** Whether a deadline check is scheduled. */
     private boolean checking;
 
-    /** The reply ignores whatever comes after a refusal. */
+    /**
+     * A query that is running on the applier thread. If it is refused for hanging, its {@code reply} ignores any later
+     * result.
+     */
     private record Running(byte[] query, long sinceNanos, Reply<?> reply) {}
 
     private final class Unanswered {
@@ -84,11 +97,14 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         this.hangNanos = HANG_TIMEOUTS * electionNanos;
     }
 
-    /** Runs a query that arrived in a term, and replies now or later. Called on the applier thread. */
+    /**
+     * Runs a query that arrived in the given term, and completes {@code reply} immediately or later. Must be called on
+     * the applier thread.
+     */
     void run(byte[] query, long term, long deadlineNanos, Reply<R> reply) {
         long nowNanos = route.nanoTime();
-        // Set before leadership is checked. Other threads check leadership first, so they cannot miss a query that
-        // runs.
+        // Publish the query before checking leadership. Other threads check leadership first, so they cannot miss a
+        // running query.
         running = new Running(query, nowNanos, reply);
         try {
             if (leads() && node.term() == term) {
@@ -106,7 +122,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         return node.leader() == node.id();
     }
 
-    /** The value of {@link MemberList#slowQuery}. Call it after reading the leader. */
+    /**
+     * Returns the fingerprint of the running query if it counts as slow, or 0, for {@link MemberList#slowQuery}.
+     * Callers must read the current leader before calling this method.
+     */
     public long slowQuery() {
         Running query = running;
         return query == null || (leads() && route.nanoTime() - query.sinceNanos < SLOW_NANOS)
@@ -114,7 +133,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 : MemberList.fingerprint(query.query);
     }
 
-    /** Called when the member has stopped leading, or stops. Refuses the running query as soon as it counts as hanging. */
+    /**
+     * Arranges for the running query to be refused as soon as it counts as hanging. Called when the member loses
+     * leadership or stops.
+     */
     public void onLeadershipLost() {
         Running query = running;
         if (query == null) {
@@ -154,7 +176,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             if (failure == null) {
                 reply.done(result);
             } else {
-                // A machine that gives up at the deadline, or with its member, has not refused the query.
+                // A failure after the deadline, or during shutdown, is not a refusal by the state machine.
                 reply.failed(isOver(waiting) ? notAnswered() : refusal(failure));
             }
         });
@@ -219,7 +241,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         try {
             route.schedule(this::check, CHECK_NANOS);
         } catch (Error error) {
-            // The next query schedules it.
+            // Reset the flag, so that the next query schedules the check.
             synchronized (unanswered) {
                 checking = false;
             }

@@ -18,11 +18,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param query the encoded query, which is not written to the log
  * @param runner evaluates the query; null in a client
- * @param mayWait see {@link LeaderTask#mayWait}
+ * @param mayWait whether the query is a long poll; see {@link LeaderTask#mayWait}
  */
 public record QueryTask<R extends @Nullable Object>(
         byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) implements MachineTask<R> {
-    /** The final refusal of a query that has harmed a member, and would harm the next one too. */
+    /**
+     * Returns a non-retryable refusal for a query that has hung or crashed a member, and would do the same to the next
+     * leader.
+     */
     public static Failure notRepeated(String harm) {
         return Replies.failure(
                 Failure.Kind.COMMAND_REFUSED,

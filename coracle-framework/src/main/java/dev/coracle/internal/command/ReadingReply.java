@@ -11,7 +11,10 @@ import dev.coracle.node.Reply;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a call, and turns its answer into the caller's result or failure on the thread that has decoded it. */
+/**
+ * Sends a call to the state machine, and converts the response to the caller's result or exception. The conversion runs
+ * on the thread that decoded the response.
+ */
 final class ReadingReply<R extends @Nullable Object, T extends @Nullable Object> implements Reply<R> {
     private final Function<R, T> reader;
     private final PendingRequests.Request<T> pending;
@@ -41,7 +44,10 @@ final class ReadingReply<R extends @Nullable Object, T extends @Nullable Object>
         }
     }
 
-    /** An earlier try may still arrive and succeed, unless the machine has refused the call for good. */
+    /**
+     * Returns the exception to report for the whole call. If an earlier try may still succeed, the outcome is changed
+     * to unknown, unless the state machine has refused the call permanently.
+     */
     private RaftException forAllTries(RaftException last) {
         boolean isFinal =
                 last.kind() == RaftException.Kind.REFUSED && last.certainty() == RaftException.Certainty.NOT_DONE;

@@ -10,7 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Replicates a command of a client's session. */
 public final class SessionProposeTask<R extends @Nullable Object> extends CommandTask<R> {
-    /** @param data the command in its envelope */
+    /**
+     * Creates the task for an encoded command.
+     *
+     * @param data the encoded command, including its session envelope
+     */
     public SessionProposeTask(byte[] data, Needs needed, Codec<R> results) {
         super(data, needed, results);
     }

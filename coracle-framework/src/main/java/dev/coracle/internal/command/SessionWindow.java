@@ -6,18 +6,22 @@ import dev.coracle.internal.state.Sessions;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Assigns the sequence numbers of one client session, of which {@link Sessions#WINDOW} may be pending. Thread-safe. */
+/**
+ * Assigns the sequence numbers of one client session, and limits its pending commands to a window of
+ * {@link Sessions#WINDOW} numbers. Thread-safe.
+ */
 public final class SessionWindow {
     private final SessionId id;
 
-    /** The sequence numbers that await a reply. */
+    /** The sequence numbers of the commands that await a response. */
     private final TreeSet<Long> pending = new TreeSet<>();
 
     private long nextSequence;
 
     /**
-     * No command with this sequence number or a higher one was applied before the session was resumed. The cluster
-     * returns results only for numbers within the session's window, so the first result bounds the end of that window.
+     * An upper bound on the sequence numbers that were used before the session was resumed: this number and all higher
+     * ones were unused. The first result establishes the bound, because the cluster returns results only for numbers
+     * within the session's window.
      */
     private long firstUnused;
 
@@ -43,7 +47,7 @@ public final class SessionWindow {
         return id;
     }
 
-    /** Assigns the next sequence number to a command; null if the window is full. */
+    /** Assigns the next sequence number to a command. Returns null if the window is full. */
     synchronized Envelope.@Nullable InSession acquire(byte[] command) {
         long lowest = pending.isEmpty() ? nextSequence : pending.first();
         if (nextSequence - lowest >= Sessions.WINDOW) {
@@ -61,12 +65,12 @@ public final class SessionWindow {
         }
     }
 
-    /** The sequence number of the next command. */
+    /** Returns the sequence number of the next command. */
     public synchronized long next() {
         return nextSequence;
     }
 
-    /** Whether a previous user of the session may have used this sequence number. */
+    /** Returns whether a previous user of the session may have used this sequence number. */
     synchronized boolean mayBeUsed(long sequence) {
         return sequence < firstUnused;
     }

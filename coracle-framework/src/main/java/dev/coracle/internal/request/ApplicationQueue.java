@@ -10,26 +10,30 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one group's codecs and checks away from the threads of the network, which all groups share. It takes one thread at most,
- * however long they block. The limits on open requests bound its length. Thread-safe.
+ * A queue that runs one group's codecs and command checks off the network threads, which all groups share. The queue
+ * occupies at most one thread, however long a task blocks. Its length is bounded by the limits on pending requests.
+ * Thread-safe.
  */
 public final class ApplicationQueue {
-    /** How long a task may block before those behind it are abandoned. */
+    /** How long a task may block before the tasks queued behind it are abandoned. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** After so many tasks, other groups get the thread. */
+    /** The number of tasks after which the queue yields its thread to other groups. */
     private static final int TASKS_PER_TURN = 256;
 
     public static final String BLOCKED =
             "the group's codec or command check has not returned for a second; they must not block";
 
-    /** Either {@link #run} or {@link #abandon} is called, once. */
+    /** A queued task. The queue calls either {@link #run} or {@link #abandon}, exactly once. */
     public interface Task {
         void run();
 
         void abandon();
 
-        /** Whether the task is to be abandoned because its deadline has passed. Checked once a second while it waits. */
+        /**
+         * Returns whether the task's deadline has passed, in which case the queue abandons the task. Checked once a
+         * second while the task is queued.
+         */
         default boolean isOverdue() {
             return false;
         }
@@ -42,7 +46,7 @@ public final class ApplicationQueue {
     private final AtomicBoolean watched = new AtomicBoolean();
     private final Burst.Flush start = this::start;
 
-    /** The task that runs, or null. */
+    /** The task that is currently running, or null. */
     private volatile @Nullable Task running;
 
     public ApplicationQueue(Executor executor, RequestTimer timer) {
@@ -65,7 +69,7 @@ public final class ApplicationQueue {
         try {
             executor.execute(this::drain);
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-            // The next task or check tries again.
+            // No thread is available. Draining is retried when the next task is added, or by the periodic check.
             draining.set(false);
         }
     }

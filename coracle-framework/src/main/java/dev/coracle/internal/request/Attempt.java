@@ -12,25 +12,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one task to the current leader, and retries until its deadline. A try that certainly had no effect is retried:
- * immediately if the leader changes, otherwise with backoff. An unknown outcome is reported to the caller, unless the
- * request is idempotent.
+ * Sends one task to the current leader, and retries until the task's deadline. A try that certainly had no effect is
+ * retried: immediately if the leader has changed, otherwise with backoff. A try with an unknown outcome is retried only
+ * if the task is idempotent.
  *
- * <p>An unfinished attempt is always in exactly one place: in the node, on the network, or parked on its route. It
- * leaves through {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller through
- * {@link #end}.
+ * <p>An unfinished request is always in exactly one place: in the node, on the network, or parked on its route while it
+ * awaits a retry. It moves on through {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
+ * through {@link #end}.
  */
 public final class Attempt<T extends @Nullable Object> implements SessionReply<T>, OverrunWatchdog.Request {
     private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    /** A forwarded request gets 1/20 less time, so that the leader's reply arrives before the caller's deadline. */
+    /**
+     * The timeout of a forwarded request is reduced by 1/20, so that the leader's response arrives before the caller's
+     * deadline.
+     */
     private static final int MARGIN_DIVISOR = 20;
 
-    /** How often a command that may have been applied is sent again after the leader's check has refused it: about 2 s. */
+    /**
+     * The maximum number of retries, about 2 s in total, for a command that the leader's check refuses although an
+     * earlier try may have been applied.
+     */
     private static final int MAX_REFUSALS = 10;
 
-    /** Created in advance, since it is needed when the heap is full. */
+    /** The failure for an error during sending. Preallocated, because the error may be an {@code OutOfMemoryError}. */
     private static final Failure SEND_FAILED =
             Replies.failure(Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
@@ -40,10 +46,13 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     private final long deadlineNanos;
     private final Reply<? super T> reply;
 
-    /** Guarded by this, like {@link #ended}. */
+    /** Whether the request is waiting for a retry. Guarded by {@code this}, as is {@link #ended}. */
     private boolean parked;
 
-    /** Whether the caller has its reply. A try whose sending has thrown may still be answered afterwards. */
+    /**
+     * Whether the caller has been given the outcome. A response may still arrive afterwards if sending threw an
+     * exception.
+     */
     private boolean ended;
 
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
@@ -56,7 +65,10 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     private RequestTraces.@Nullable Started trace;
     private @Nullable Failure lastFailure;
 
-    /** The last failure with an unknown outcome. Once it is set, only the log can prove the task had no effect. */
+    /**
+     * The last failure with an unknown outcome. Once this field is set, only a refusal recorded in the log can prove
+     * that the task had no effect.
+     */
     private @Nullable Failure lastUnknown;
 
     public Attempt(Route route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> reply) {
@@ -69,20 +81,23 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         this.tryDeadlineNanos = deadlineNanos;
     }
 
-    /** Reports the tries to a request's trace, if it has one. Called before the first try. */
+    /** Reports each try to the request's trace, if the request is traced. Must be called before the first try. */
     public Attempt<T> tracedBy(PendingRequests.Request<?> request) {
         trace = request.trace;
         return this;
     }
 
-    /** Notes which leader gets the current try; 0 if that is unknown. */
+    /**
+     * Records in the trace which leader receives the current try. A {@code leader} of 0 means that the leader is
+     * unknown.
+     */
     public void onLeader(long leader) {
         if (trace != null) {
             trace.onLeader(leader);
         }
     }
 
-    /** A number that is unique on the route. Later attempts have higher numbers. */
+    /** Returns this request's sequence number, which is unique within its route and increases with each new request. */
     public long number() {
         return number;
     }
@@ -92,7 +107,9 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         begin(deadlineNanos - route.nanoTime());
     }
 
-    /** Like {@link #begin()}, but saves a clock read if the caller knows the remaining time. */
+    /**
+     * Starts a try like {@link #begin()}, but avoids reading the clock because the caller supplies the remaining time.
+     */
     void begin(long leftNanos) {
         boolean lastTry = tryTimeoutNanos >= leftNanos;
         tryDeadlineNanos = lastTry ? deadlineNanos : deadlineNanos - leftNanos + tryTimeoutNanos;
@@ -107,14 +124,18 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
                 }
                 route.send(this, lastTry ? leftNanos : tryTimeoutNanos);
             } catch (RuntimeException | Error e) {
-                // The thread may be a timer or the network, whose handling of the error knows nothing of this request.
+                // Fail the request before rethrowing. This may be a timer or network thread, whose error handler cannot
+                // complete the request.
                 end(SEND_FAILED, false);
                 throw e;
             }
         }
     }
 
-    /** The timeout to give to the receiver of a request whose sender waits for {@code leftNanos}. */
+    /**
+     * Returns the timeout to pass to the receiver of a request. It is slightly shorter than {@code leftNanos}, the time
+     * for which the sender waits.
+     */
     public static long forwardedTimeout(long leftNanos) {
         return Math.max(1, leftNanos - leftNanos / MARGIN_DIVISOR);
     }
@@ -123,23 +144,23 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         return task;
     }
 
-    /** The deadline for all tries together. */
+    /** Returns the overall deadline, which covers all tries. */
     @Override
     public long deadlineNanos() {
         return deadlineNanos;
     }
 
-    /** Whether an earlier try may have been applied. */
+    /** Returns whether an earlier try may have been applied. */
     public boolean hasUnknownOutcome() {
         return lastUnknown != null;
     }
 
-    /** The deadline of the current try. */
+    /** Returns the deadline of the current try. */
     public long tryDeadlineNanos() {
         return tryDeadlineNanos;
     }
 
-    /** Handles the encoded reply of a remote member. */
+    /** Decodes a remote member's response, and completes or retries the request accordingly. */
     public void onReply(byte[] bytes, long leader) {
         decode(bytes, leader, null);
     }
@@ -175,14 +196,20 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         }
     }
 
-    /** The shape is not kept for later replies, since the leader may be deployed with other types at any time. */
+    /**
+     * Fetches the schema of the leader's results, and decodes the response again with that schema. The schema is not
+     * cached, because the leader may be redeployed with different types at any time.
+     */
     private void decodeWithShape(byte[] bytes, Failure otherwise) {
         Reply<Shape> again =
                 Replies.of(shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
         new Attempt<>(route, new ResultShapeTask(Codec.bytes()), deadlineNanos, again).begin();
     }
 
-    /** Enforces the deadline while the result codec runs, until the returned reply is called. Ignores a late call. */
+    /**
+     * Returns a callback that completes this request, and enforces the deadline until the callback is invoked. This
+     * covers the time in which the result codec runs. An invocation after the deadline is ignored.
+     */
     public Reply<T> watched() {
         route.overruns().enter(this);
         return Replies.<T>of(
@@ -210,7 +237,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         }
     }
 
-    /** Returns true to only one caller. */
+    /** Marks the request as ended. Returns true only for the first caller. */
     private synchronized boolean maybeEnd() {
         boolean first = !ended;
         ended = true;
@@ -234,11 +261,11 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         }
         if (failure.certainty() == Failure.Certainty.UNKNOWN) {
             if (task.hasTryTimeout() && lastUnknown != null && lastUnknown.leader() != failure.leader()) {
-                // What earlier leaders did says nothing about how slow this one is.
+                // The leader has changed, so reset the timeout that grew while the previous leader was slow.
                 tryTimeoutNanos = route.firstTryNanos();
             }
             lastUnknown = failure;
-            // The leader may just be slow, and frequent retries would slow it further.
+            // Double the timeout per try. The leader may just be slow, and frequent retries would slow it further.
             tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
         }
         lastFailure = failure;
@@ -254,7 +281,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         route.park(this, redirected ? 0 : delayNanos);
     }
 
-    /** Like {@link #failed}, but without a further try. */
+    /** Fails the request without retrying, unlike {@link #failed}. */
     public void giveUp(Failure failure) {
         end(failure, false);
     }
@@ -262,13 +289,14 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     private boolean mayRetry(Failure failure) {
         return switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER, TRANSFERRING, CHANGE_PENDING, LOST -> true;
-            // Retry if a remote node stopped, but not if this side did.
+            // Retry if a remote node has stopped, but not if the local member or client has.
             case STOPPED -> !route.hasStopped();
             case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
             // Retry to resolve an earlier unknown outcome, or if this try merely ran out of time.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
-            // A leader may refuse only for a moment, and the log alone can resolve an earlier unknown outcome.
-            // A call may be refused because it has harmed its leader.
+            // Retry a refused command if an earlier try has an unknown outcome: the refusal may be temporary, and only
+            // the log can resolve that outcome. Do not retry queries and calls, which may be refused because they have
+            // harmed a leader.
             case COMMAND_REFUSED ->
                 lastUnknown != null && !task.isReadOnly() && !task.isRepeatedAsQuery() && ++refusals <= MAX_REFUSALS;
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;
@@ -280,19 +308,19 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         return route.nanoTime() - tryDeadlineNanos >= 0;
     }
 
-    /** Allows {@link #wake} or {@link #stop} to claim the attempt. */
+    /** Marks the request as waiting for a retry, which allows {@link #wake} or {@link #stop} to claim it. */
     synchronized void markParked() {
         parked = true;
     }
 
-    /** Returns true to only one caller each time that the attempt has been parked. */
+    /** Takes ownership of the parked request. Returns true for exactly one caller each time the request is parked. */
     private synchronized boolean maybeClaim() {
         boolean claimed = parked;
         parked = false;
         return claimed;
     }
 
-    /** Retries, unless the attempt is no longer parked. */
+    /** Retries the request now. Does nothing if the request is no longer waiting for a retry. */
     void wake() {
         if (maybeClaim()) {
             route.unpark(this);
@@ -300,7 +328,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         }
     }
 
-    /** Fails the attempt if it is parked. */
+    /** Fails the request if it is waiting for a retry. */
     public void stop(Failure failure) {
         if (maybeClaim()) {
             route.unpark(this);
@@ -319,7 +347,10 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         end(failure, false);
     }
 
-    /** Reports the failure of the last try, with a certainty that holds for all tries. */
+    /**
+     * Reports the last try's failure to the caller. If an earlier try may have been applied, the outcome is reported as
+     * unknown.
+     */
     private void end(Failure failure, boolean refusedByLog) {
         if (!maybeEnd()) {
             return;

@@ -4,21 +4,28 @@ import dev.coracle.internal.settings.Needs;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** Decides on the leader whether a command from outside its group may enter the log. Thread-safe, and never blocks. */
+/**
+ * Decides on the leader whether a command from outside the group may be appended to the log. Implementations are
+ * thread-safe and never block.
+ */
 public interface CommandGate {
-    /** Logs an entry. */
+    /** Proposes an admitted entry to the Raft node. */
     interface Proposer {
         void propose(byte[] data, long timeMillis, Reply<@Nullable Object> reply);
     }
 
     /**
-     * Runs {@code propose} with the entry and its reply, or fails {@code reply} with a certain outcome.
+     * Admits or refuses a command. An admitted command is passed to {@code propose} together with its callback.
+     * Otherwise {@code reply} fails with an outcome that says that the command was not applied.
      *
-     * @param data the command in its envelope
-     * @param needed has a version that the cluster requires already
+     * @param data the encoded command, including its envelope
+     * @param needed the command's requirements; the cluster already requires the version given here
      */
     void pass(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose);
 
-    /** Whether this member's calendar is far from the majority's, so that it would not stay the leader. */
+    /**
+     * Returns whether this member's wall clock differs so much from the majority's that the member would not remain
+     * leader.
+     */
     boolean hasWrongClock();
 }

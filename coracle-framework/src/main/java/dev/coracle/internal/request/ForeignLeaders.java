@@ -1,16 +1,22 @@
 package dev.coracle.internal.request;
 
-/** Forwards tasks to leaders that run another implementation of Raft, and do not understand Coracle's calls. */
+/** Forwards tasks to leaders that run another Raft implementation and do not understand Coracle's RPCs. */
 public interface ForeignLeaders {
-    /** For a cluster of Coracle's members only. */
+    /** The implementation for a cluster in which every member runs Coracle. It forwards nothing. */
     ForeignLeaders NONE = new ForeignLeaders() {};
 
-    /** Sends one try if the leader is known to be foreign; returns false otherwise. */
+    /**
+     * Sends one try and returns true if the leader is known to run another Raft implementation. Otherwise returns
+     * false.
+     */
     default boolean forward(Attempt<?> attempt, long leader, String address) {
         return false;
     }
 
-    /** Returns whether a call failed because the address belongs to a foreign node, and if so remembers that. */
+    /**
+     * Returns whether a call failed because the node at the address runs another Raft implementation. If so, the
+     * address is remembered for later requests.
+     */
     default boolean recognize(Throwable error, String address) {
         return false;
     }

@@ -8,72 +8,102 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The leader's dialect-specific decisions: which ids it assigns, and which requests it refuses. */
+/**
+ * The leader's membership policy, which depends on the protocol dialect: which IDs the leader assigns, and which
+ * requests it refuses.
+ */
 public interface LeaderRules {
-    /** Reserves an id for a new member. This leader gives it to no other node. */
+    /** Reserves an ID for a new member. This leader will not assign the ID to any other node. */
     void reserveId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply);
 
-    /** Chooses the id for a ticket: a new one, unless the dialect recognizes the node. */
+    /** Chooses the ID for a join ticket. The ID is new, unless the dialect recognizes the joining node. */
     default void ticketId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         reserveId(local, address, incarnation, deadlineNanos, reply);
     }
 
-    /** The reason why a node cannot be added with this id and address, or null if it can. */
+    /** Returns the reason why a node cannot be added with this ID and address, or null if it can be added. */
     @Nullable
     String additionRefusal(long id, String address, Membership members);
 
-    /** Whether promoting a joiner waits until all voters keep up, and removing half the voters at once is refused. */
+    /**
+     * Returns whether the leader guards against unresponsive voters: it delays a joiner's promotion until all voters
+     * keep up, and refuses to remove half of the voters in one change.
+     */
     boolean waitsForSilentVoters();
 
-    /** Completes with the reason why a joiner may not remove the member whose address it has, or with the empty string. */
+    /**
+     * Checks whether a joiner may remove the existing member whose address the joiner has taken over. The future
+     * completes with the reason for a refusal, or with an empty string if the removal is allowed.
+     */
     default CompletableFuture<String> lossRefusal(long id, long deadlineNanos) {
         return CompletableFuture.completedFuture("");
     }
 
-    /** Called when a joiner that was told to replace a member has been added. */
+    /** Called after a joiner that was configured to replace a member has been added. */
     default void onReplaced(long joiner, long replaced) {}
 
-    /** The voter that loses its vote in the change that promotes a learner; 0 for none. */
+    /**
+     * Returns the ID of the voter to demote in the same configuration change that promotes a learner, or 0 if there is
+     * none.
+     */
     default long yieldingVoter(TaskContext local, ConfState current) {
         return 0;
     }
 
-    /** Whether the log holds the members' addresses. */
+    /** Returns whether the members' addresses are stored in the log. */
     default boolean recordsAddresses() {
         return true;
     }
 
-    /** Whether voters have duties beyond this group, so that each is demoted and {@linkplain #awaitRelease released} before its removal. */
+    /**
+     * Returns whether voters have duties outside this group. If so, a voter must be demoted and
+     * {@linkplain #awaitRelease released} from those duties before it is removed.
+     */
     default boolean releasesVoters() {
         return false;
     }
 
-    /** The reason why these voters could not be released while only some others vote, or null if they could. */
+    /**
+     * Returns the reason why the voters in {@code ids} could not be released from their duties if only
+     * {@code remainingVoters} were left, or null if they could.
+     */
     default @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
         return null;
     }
 
-    /** Like {@link #releaseRefusal}, for the reasons that only other members know. Does not block. */
+    /**
+     * Checks for obstacles to releasing the voters that only other members know about. This is the asynchronous
+     * complement of {@link #releaseRefusal}, and does not block.
+     */
     default void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<Done> reply) {
         reply.done(Done.DONE);
     }
 
-    /** Replies once nothing depends on these members, which do not vote, so that they may stop. Does not block. */
+    /**
+     * Completes {@code reply} once nothing depends on the given non-voting members any longer, so that they may stop.
+     * Does not block.
+     */
     default void awaitRelease(TaskContext local, List<Long> ids, long deadlineNanos, Reply<Done> reply) {
         reply.done(Done.DONE);
     }
 
-    /** The reason why this dialect does not support client sessions, or null if it does. */
+    /** Returns the reason why this dialect does not support client sessions, or null if it supports them. */
     default @Nullable String whyNoSessions() {
         return null;
     }
 
-    /** The reason why this dialect does not support incarnations, or null if it does. */
+    /**
+     * Returns the reason why this dialect does not support incarnations (the IDs of data directories), or null if it
+     * supports them.
+     */
     default @Nullable String whyNoIncarnations() {
         return null;
     }
 
-    /** Whether a joiner stores no entries until its join request completes, so the leader must not wait for it. */
+    /**
+     * Checks whether a joiner stores no entries until its join request has completed. The leader must not wait for such
+     * a joiner to catch up.
+     */
     default CompletableFuture<Boolean> storesOnlyAfterJoining(TaskContext local, long joiner) {
         return CompletableFuture.completedFuture(false);
     }

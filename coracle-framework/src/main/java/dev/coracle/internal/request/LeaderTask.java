@@ -15,41 +15,50 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the result type
  */
 public interface LeaderTask<T extends @Nullable Object> {
-    /** The {@code CallKind} under which the task is sent. */
+    /** Returns the RPC type with which the task is sent to the leader. */
     CallKind kind();
 
-    /** Whether the task can safely be retried after an unknown outcome. */
+    /** Returns whether the task can safely be retried after an unknown outcome. */
     boolean isIdempotent();
 
     /**
-     * Whether each try has its own timeout, so that an unresponsive member or an isolated leader does not use up all
-     * the time until the deadline. Useful only if the task {@linkplain #isIdempotent is idempotent}.
+     * Returns whether each try has its own timeout, so that an unresponsive member or an isolated leader does not use
+     * up all the time until the deadline. Useful only if the task {@linkplain #isIdempotent is idempotent}.
      */
     default boolean hasTryTimeout() {
         return false;
     }
 
-    /** Whether the task changes nothing, so that the outcome of earlier tries does not matter. */
+    /** Returns whether the task changes no state, in which case the outcome of earlier tries does not matter. */
     default boolean isReadOnly() {
         return false;
     }
 
-    /** Whether the task runs the application's code on the leader alone, and so could harm one leader after the other. */
+    /**
+     * Returns whether the task is retried as cautiously as a query. This applies to tasks that run application code
+     * only on the leader, because retries could hang or crash one leader after another.
+     */
     default boolean isRepeatedAsQuery() {
         return false;
     }
 
-    /** Whether a member says that such a task keeps its state machine busy. */
+    /** Returns whether a member's response reports this task as the slow query that keeps its state machine busy. */
     default boolean isSlowAt(MemberList member) {
         return false;
     }
 
-    /** Whether the leader may hold the reply back, so that its absence says nothing about the leader. */
+    /**
+     * Returns whether the leader may delay its response on purpose, as in a long poll. If so, a missing response does
+     * not suggest that the leader has failed.
+     */
     default boolean mayWait() {
         return false;
     }
 
-    /** Whether the task is usually quick and comes in numbers, so that it should travel in a bundle. */
+    /**
+     * Returns whether the task should be batched with other requests on the network. This suits tasks that are frequent
+     * and usually fast.
+     */
     default boolean isBundled() {
         return false;
     }
@@ -57,14 +66,20 @@ public interface LeaderTask<T extends @Nullable Object> {
     /** Encodes the task's arguments. */
     void write(ByteWriter out);
 
-    /** Performs the task, or fails if this node is not the leader. Does not block, and replies exactly once. */
+    /**
+     * Performs the task, or fails it if this node is not the leader. Does not block, and completes {@code reply}
+     * exactly once.
+     */
     void perform(TaskContext local, long deadlineNanos, Reply<T> reply);
 
     void writeResult(T result, ByteWriter out);
 
     T readResult(ByteReader in) throws MalformedException;
 
-    /** Reads a result of the application with the shape of the codec that wrote it, if that is known. */
+    /**
+     * Decodes an application result, using the schema of the codec that wrote the result if {@code written} is not
+     * null.
+     */
     default T readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
         return readResult(in);
     }

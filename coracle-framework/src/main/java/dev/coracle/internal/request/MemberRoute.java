@@ -11,7 +11,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A member's route: performs a task locally on the leader, and forwards it to the leader on a follower. */
+/**
+ * The route that a cluster member uses: a leader performs each task locally, and a follower forwards it to the leader.
+ */
 public final class MemberRoute extends Route {
     private final NodeSlot node;
     private final Supplier<@Nullable TaskContext> context;
@@ -88,8 +90,8 @@ public final class MemberRoute extends Route {
     }
 
     /**
-     * Forwards the request of a client or joiner to the leader once, and returns the reply in {@link TaskCodec}'s
-     * format. Retries are left to the sender, which can switch to another member if this one is partitioned.
+     * Forwards a client's or joiner's request to the leader once, and returns the response in {@link TaskCodec}'s
+     * format. Retries are left to the sender, which can switch to another member if this member is partitioned.
      */
     public CompletableFuture<byte[]> relay(LeaderTask<?> task, TaskContext local, long leftNanos) {
         long leader = node.leader();

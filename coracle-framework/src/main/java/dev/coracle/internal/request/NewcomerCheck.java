@@ -4,9 +4,9 @@ import dev.coracle.node.Reply;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 
-/** The check that nodes can read the log, before a configuration change adds them. */
+/** Verifies that nodes are able to read the log before a configuration change adds them to the cluster. */
 public interface NewcomerCheck {
-    /** Admits every node, for a group whose hosts were checked when they joined. */
+    /** Admits every node. Used for hosted groups, whose hosts were already checked when they joined. */
     NewcomerCheck NONE = new NewcomerCheck() {
         @Override
         public <T> void admit(
@@ -16,9 +16,10 @@ public interface NewcomerCheck {
     };
 
     /**
-     * Runs {@code change}, which must complete the reply that it gets, or fails {@code reply}.
+     * Runs {@code change} if all new nodes pass the check, and fails {@code reply} otherwise. {@code change} must
+     * complete the callback that is passed to it.
      *
-     * @param newcomers the addresses of the nodes that the change adds, by id
+     * @param newcomers the addresses of the nodes that the change adds, by ID
      */
     <T> void admit(SortedMap<Long, String> newcomers, long deadlineNanos, Reply<T> reply, Consumer<Reply<T>> change);
 }

@@ -6,38 +6,48 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Enforces the deadlines of requests whose last step is application code: a query, or decoding a result. By then the
- * node or the transport has replied and no longer tracks the deadline. One periodic check serves all requests.
+ * Enforces the deadlines of requests whose last step runs application code, such as a query or a result codec. At that
+ * point the node or the transport has already responded and no longer tracks the deadline. One periodic check covers
+ * all requests.
  */
 public final class OverrunWatchdog {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Requests seldom run until their deadlines, so the routes of a busy host are checked only this often. */
+    /**
+     * The check interval for requests with a distant deadline. It is long because few requests reach their deadline,
+     * and a busy host has many routes to check.
+     */
     private static final long LONG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A request that runs application code. */
     public interface Request {
         long deadlineNanos();
 
-        /** Fails the request because its code did not return before the deadline or the shutdown. */
+        /** Fails the request because its application code did not return before the deadline or before shutdown. */
         void overran();
     }
 
     private final Route route;
 
-    /** Whoever removes a request must complete it. Guarded by this, like {@link #scheduled}. */
+    /**
+     * The requests that are running application code. The thread that removes a request must complete it. Guarded by
+     * {@code this}, as is {@link #scheduled}.
+     */
     private final Set<Request> running = new LinkedHashSet<>();
 
     private boolean scheduled;
 
-    /** When the scheduled check is due. A check for another time has been replaced, and does nothing. */
+    /**
+     * The time at which the next check is due. A check that was scheduled for any other time is obsolete and does
+     * nothing.
+     */
     private volatile long dueNanos;
 
     OverrunWatchdog(Route route) {
         this.route = route;
     }
 
-    /** Called before the application's code. */
+    /** Starts watching a request's deadline. Call this method before running the application's code. */
     public void enter(Request request) {
         synchronized (this) {
             running.add(request);
@@ -69,24 +79,27 @@ public final class OverrunWatchdog {
                     },
                     delayNanos);
         } catch (OutOfMemoryError e) {
-            // The request can go on unwatched. The next one schedules the check.
+            // Let the request continue without deadline enforcement. The next request schedules the check again.
             synchronized (this) {
                 scheduled = false;
             }
         }
     }
 
-    /** Called after the application's code; false if the request has failed meanwhile. */
+    /**
+     * Stops watching a request after the application's code has returned. Returns false if the watchdog has already
+     * failed the request.
+     */
     public synchronized boolean exit(Request request) {
         return running.remove(request);
     }
 
-    /** Fails the requests that are overdue, or all if the route has stopped. */
+    /** Fails the requests whose deadline has passed, or all requests if the route has stopped. */
     public void check() {
         List<Request> overdue;
         boolean reschedule;
         synchronized (this) {
-            // Cleared first, in case a step below finds no memory.
+            // Clear the flag first, in case a step below throws an OutOfMemoryError.
             scheduled = false;
             overdue = running.stream()
                     .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)

@@ -1,10 +1,16 @@
 package dev.coracle.internal.request;
 
-/** What a leader runs unasked. It is held before an orderly handover, since the successor would take unfinished work for the cause of a crash. */
+/**
+ * Background work that a leader starts automatically, without a request. The work is paused before a leadership
+ * transfer, because the new leader would otherwise suspect unfinished work of having crashed its predecessor.
+ */
 public interface OwnWork {
-    /** Holds the work, and calls {@code onHeld} whenever none of it is unfinished. A machine that hangs never gets there. */
+    /**
+     * Pauses the work, and calls {@code onHeld} whenever no work is in progress. If the state machine hangs,
+     * {@code onHeld} is never called.
+     */
     void hold(Runnable onHeld);
 
-    /** Ends the hold that was begun with the same argument. */
+    /** Ends the pause that was started with the same {@code onHeld} callback. */
     void release(Runnable onHeld);
 }

@@ -4,7 +4,7 @@ import dev.coracle.node.Failure;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The attempts of a route that await a retry. Thread-safe. */
+/** The requests of one route that are waiting for a retry. Thread-safe. */
 public final class ParkedAttempts {
     /** Sorted by attempt number, so that the oldest is retried first. */
     private final ConcurrentSkipListMap<Long, Attempt<?>> attempts = new ConcurrentSkipListMap<>();
@@ -17,17 +17,17 @@ public final class ParkedAttempts {
         attempts.remove(attempt.number());
     }
 
-    /** Retries them all immediately. */
+    /** Retries all waiting requests immediately. */
     public void wakeAll() {
         list().forEach(Attempt::wake);
     }
 
-    /** Fails them all. */
+    /** Fails all waiting requests. */
     public void stopAll(Failure failure) {
         list().forEach(attempt -> attempt.stop(failure));
     }
 
-    /** The oldest comes first. */
+    /** Returns the waiting requests, oldest first. */
     public List<Attempt<?>> list() {
         return List.copyOf(attempts.values());
     }

@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the application's pending requests: limits their size and duration, and completes them. Thread-safe. */
+/**
+ * Tracks the application's pending requests: limits their total size, sets their deadlines, and completes their
+ * futures. Thread-safe.
+ */
 public final class PendingRequests {
     /** The overhead charged per request in addition to its command. Matches the node's accounting. */
     public static final int REQUEST_OVERHEAD_BYTES = 128;
@@ -41,7 +44,10 @@ public final class PendingRequests {
         this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout, RequestTraces.NONE);
     }
 
-    /** Admits a request only if {@code share}, too, has room for it. */
+    /**
+     * Creates a tracker that admits a request only if it fits both {@code maxPendingBytes} and {@code share}, a part of
+     * a shared memory budget.
+     */
     public PendingRequests(
             RequestOrigin origin,
             long maxPendingBytes,
@@ -69,7 +75,10 @@ public final class PendingRequests {
         return origin.route();
     }
 
-    /** Refuses a request of the application before it is admitted. */
+    /**
+     * Returns a failed future for an application request that is refused before admission, and records the failure in
+     * traces and metrics.
+     */
     public <T extends @Nullable Object> CompletableFuture<T> failed(
             RequestObserver.Kind kind, RaftException exception) {
         RequestTraces.Started trace = traces.start(kind);
@@ -82,12 +91,15 @@ public final class PendingRequests {
         return promise;
     }
 
-    /** Sends a task to the leader, unless too many bytes are pending. */
+    /** Sends a task to the leader. The returned future fails if too many bytes are already pending. */
     public <T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<T> task, int bytes, Duration timeout) {
         return send(origin.route(), task, bytes, timeout, RequestTraces.NONE);
     }
 
-    /** The same for a command or query of the application, which is traced, on any route of this origin. */
+    /**
+     * Sends an application command or query to the leader over the given route, and traces it. The returned future
+     * fails if too many bytes are already pending.
+     */
     public <T extends @Nullable Object> CompletableFuture<T> send(
             Route route, LeaderTask<T> task, int bytes, Duration timeout) {
         return send(route, task, bytes, timeout, traces);
@@ -161,7 +173,10 @@ public final class PendingRequests {
         return exception(failure, false);
     }
 
-    /** The outcome is unknown if {@code triedElsewhere}: the session's earlier user may have had the command applied. */
+    /**
+     * Converts a failure to the exception that the application sees. If {@code triedElsewhere} is true, the outcome is
+     * reported as unknown, because the previous user of a resumed session may already have had the command applied.
+     */
     public RaftException exception(Failure failure, boolean triedElsewhere) {
         RaftException.Kind kind = switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER -> RaftException.Kind.NO_LEADER;
@@ -187,7 +202,7 @@ public final class PendingRequests {
         if (failure.kind() == Failure.Kind.COMMAND_REFUSED) {
             cause = new CommandRefusedException(failure.text());
         } else if (kind == RaftException.Kind.STOPPED || kind == RaftException.Kind.UNKNOWN) {
-            // The command may have been the one that stopped the member.
+            // Attach the error that stopped the member, since this command may have caused it.
             cause = origin.failure();
         }
         String text = textOf(failure);
@@ -198,21 +213,24 @@ public final class PendingRequests {
         return new RaftException(kind, certainty, origin.leader(failure.leader()), text, cause);
     }
 
-    /** The text of a refused command is the application's own. */
+    /**
+     * Returns the failure's message, with member IDs replaced by host names for a hosted group. The message of a
+     * refused command comes from the application and is left unchanged.
+     */
     private String textOf(Failure failure) {
         return origin.isHosted() && failure.kind() != Failure.Kind.COMMAND_REFUSED
                 ? ReplicaRow.namingHosts(failure.text())
                 : failure.text();
     }
 
-    /** One request. Its bytes count as pending from admission until it completes its promise. */
+    /** A pending request. Its bytes count toward the limit from admission until its promise is completed. */
     public final class Request<T extends @Nullable Object> implements Reply<T> {
         final RequestTraces.@Nullable Started trace;
         private final Promise<T> promise;
         private final int bytes;
         private final Consumer<RaftException.Kind> onFailure;
 
-        /** Whether the request holds bytes of the share. Set before the request is handed to another thread. */
+        /** Whether the request holds bytes of the shared budget. Set before the request is handed to another thread. */
         private boolean admitted;
 
         Request(
@@ -235,7 +253,10 @@ public final class PendingRequests {
             return overload == null;
         }
 
-        /** Counts the request as pending. Above the limit, returns a failure that the caller must fail it with. */
+        /**
+         * Counts the request as pending. Returns null if the request is admitted. If a limit is exceeded, returns a
+         * failure with which the caller must fail the request.
+         */
         public @Nullable Failure admit() {
             long total = pendingBytes.addAndGet(bytes);
             admitted = total <= maxPendingBytes && share.tryTake(bytes);

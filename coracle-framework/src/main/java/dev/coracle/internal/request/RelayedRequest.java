@@ -21,12 +21,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a task from a node that does not know the leader yet. Tries the addresses in rotation, asking each to relay the
- * task, until it succeeds or the deadline passes. A probe without side effects skips unresponsive addresses, so the
- * task itself is sent to one address at a time.
+ * Sends a task from a node that does not know the leader yet, such as a joining node. The addresses are tried in
+ * rotation, and each member is asked to relay the task, until the task succeeds or the deadline passes. A probe without
+ * side effects skips unresponsive addresses, so the task itself is sent to only one address at a time.
  *
- * <p>A refusal by the leader is final. A refused call is final only if all addresses refuse, because a member may have
- * moved and left its address to a node of another cluster.
+ * <p>A refusal by the leader is final. A refusal at the RPC level is final only if all addresses refuse, because a
+ * member may have moved and left its address to a node of another cluster.
  */
 public final class RelayedRequest<T extends @Nullable Object> {
     private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -48,7 +48,10 @@ public final class RelayedRequest<T extends @Nullable Object> {
     private final Set<String> refusing = new HashSet<>();
     private int tries;
 
-    /** The failure to report. A later call that gets no reply does not overwrite a member's reply. */
+    /**
+     * The failure to report at the deadline. An error response from a member takes precedence over a later call that
+     * gets no response.
+     */
     private Failure lastFailure = Replies.failure(Failure.Kind.NO_LEADER, "no member was contacted");
 
     private boolean anyReplied;
@@ -88,7 +91,8 @@ public final class RelayedRequest<T extends @Nullable Object> {
         } else if (order.size() == 1) {
             send(order.get(0));
         } else {
-            // An error counts too: an address that fails the probe quickly also fails the request quickly.
+            // Pick the first address whose probe completes, even with an error: such an address also fails the request
+            // quickly.
             var unused = StaggeredCalls.first(
                             worker,
                             order,

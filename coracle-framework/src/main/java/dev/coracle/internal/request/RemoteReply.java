@@ -6,16 +6,24 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the outcome of a call to another process. A reply can arrive before the sender has asked for it, and would then be
- * decoded on the sender's thread. The application's codec could block its own {@code propose} there, or a timer.
+ * Handles the response or error of a call to another process, and ensures that a response is never decoded on the
+ * sending thread. That could otherwise happen if the response arrives before the handler is registered, and a slow
+ * application codec would then block a {@code propose} call or a timer.
  */
 public abstract class RemoteReply implements BiConsumer<byte @Nullable [], @Nullable Throwable> {
     private final Executor elsewhere;
 
-    /** The thread that is still asking. It only matters to that thread, which writes it itself. */
+    /**
+     * The thread that is currently registering this handler, or null. Needs no synchronization, because only the thread
+     * that wrote the field can find itself in it.
+     */
     private @Nullable Thread sender;
 
-    /** @param elsewhere passes on a reply that has arrived before {@link #expect} */
+    /**
+     * Creates a handler for one call.
+     *
+     * @param elsewhere the executor that handles a response that arrived before {@link #expect} was called
+     */
     protected RemoteReply(Executor elsewhere) {
         this.elsewhere = elsewhere;
     }
@@ -24,7 +32,7 @@ public abstract class RemoteReply implements BiConsumer<byte @Nullable [], @Null
 
     protected abstract void onError(Throwable error);
 
-    /** Receives the outcome of a call when it is known. Called once. */
+    /** Registers this handler for the outcome of a call. Must be called only once. */
     public final void expect(CompletableFuture<byte[]> call) {
         sender = Thread.currentThread();
         var unused = call.whenComplete(this);
@@ -32,7 +40,7 @@ public abstract class RemoteReply implements BiConsumer<byte @Nullable [], @Null
     }
 
     @Override
-    @SuppressWarnings("NullAway") // As with any future, the reply is null only beside an error.
+    @SuppressWarnings("NullAway") // As with any future, the response is null only if there is an error.
     public final void accept(byte @Nullable [] reply, @Nullable Throwable error) {
         if (error != null) {
             onError(error);

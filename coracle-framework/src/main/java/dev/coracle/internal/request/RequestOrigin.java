@@ -11,15 +11,20 @@ public interface RequestOrigin {
 
     <T extends @Nullable Object> Promise<T> newPromise();
 
-    /** The leader to name in an exception, given the id in the failure; null if unknown. */
+    /**
+     * Returns the leader to report in an exception, given the leader ID from the failure, or null if the leader is
+     * unknown.
+     */
     @Nullable
     Member leader(long id);
 
-    /** The error that stopped this member or client, if any. */
+    /** Returns the error that stopped this member or client, or null if there is none. */
     @Nullable
     Throwable failure();
 
-    /** Whether the requests go to a group on hosts, so that their errors name hosts in place of members. */
+    /**
+     * Returns whether requests go to a group that runs on hosts. If so, error messages name hosts instead of members.
+     */
     default boolean isHosted() {
         return false;
     }

@@ -6,14 +6,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The timer for the retries and deadlines of a member's requests. Tasks must not wait for the disk or the application.
- * Each task runs exactly once, early if the timer is closed, so that every request gets a reply. A task must therefore
- * not reschedule itself once the member has stopped.
+ * The timer for the retries and deadlines of a member's requests. Its tasks must not wait for the disk or the
+ * application.
+ *
+ * <p>Each task runs exactly once, and runs early if the timer is closed, so that every request is completed. A task
+ * must therefore not reschedule itself once the member has stopped.
  */
 public final class RequestTimer implements AutoCloseable {
     private final World.Worker worker;
 
-    /** Guarded by itself, like {@link #closed}. */
+    /** The tasks that have not run yet. Also the lock for this set and for {@link #closed}. */
     private final Set<Runnable> pending = new LinkedHashSet<>();
 
     private boolean closed;

@@ -9,10 +9,10 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts the traces of one group's requests.
+ * Starts a trace for each request of one group.
  *
- * @param observer null if nobody observes them
- * @param group empty unless it is a host's group
+ * @param observer the application's observer, or null if requests are not traced
+ * @param group the name of the hosted group, or empty for a standalone cluster
  */
 public record RequestTraces(@Nullable RequestObserver observer, String group) {
     public static final RequestTraces NONE = new RequestTraces(null, "");
@@ -39,7 +39,10 @@ public record RequestTraces(@Nullable RequestObserver observer, String group) {
             trace.onRetry(failure.kind().name());
         }
 
-        /** A local read, or a command that has waited in the node for an election, was sent to nobody. So the origin is asked. */
+        /**
+         * Ends the trace. If no leader has been recorded, reports the one that the origin knows. This happens for local
+         * reads and for commands that waited in the node for an election.
+         */
         void end(String outcome, RequestOrigin origin) {
             Member known = hasLeader ? null : origin.leader(RawNode.NONE);
             if (known != null) {

@@ -3,15 +3,20 @@ package dev.coracle.internal.request;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 
-/** Hands the reply of another process to its attempt, on a thread that may run the application's codec. */
+/**
+ * Passes a response from another process to the request that awaits it, on a thread that is allowed to run the
+ * application's codec.
+ */
 @FunctionalInterface
 public interface ResultDecoder {
-    /** For a thread that serves no other group. */
+    /** Decodes on the calling thread. Suitable only if that thread serves no other group. */
     ResultDecoder AT_ONCE = Attempt::onReply;
 
     void decode(Attempt<?> attempt, byte[] reply, long leader);
 
-    /** Passes results through a group's queue, so that a codec that blocks delays no other group. */
+    /**
+     * Returns a decoder that decodes results on a group's own queue, so that a blocking codec delays no other group.
+     */
     static ResultDecoder in(ApplicationQueue queue, Clock clock) {
         return (attempt, reply, leader) -> {
             if (!TaskCodec.isSuccess(reply)) {

@@ -9,9 +9,9 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 
 /**
- * Asks the leader for the types of its results.
+ * Asks the leader for the schema of its result type.
  *
- * @param results the leader's codec; any in the caller
+ * @param results the leader's result codec; ignored on the requesting side
  */
 public record ResultShapeTask(Codec<?> results) implements LeaderTask<Shape> {
     @Override

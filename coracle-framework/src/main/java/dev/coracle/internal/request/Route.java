@@ -4,7 +4,7 @@ import dev.coracle.node.Failure;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Delivers attempts to the leader, and holds ("parks") those that await a retry. Thread-safe. */
+/** Delivers requests to the leader, and holds ("parks") the requests that are waiting for a retry. Thread-safe. */
 public abstract class Route {
     private final ParkedAttempts parked;
     private final AtomicLong attempts = new AtomicLong();
@@ -18,23 +18,28 @@ public abstract class Route {
 
     public abstract long nanoTime();
 
-    /** The initial timeout per try, for tasks that have one. Long enough to elect a new leader. */
+    /**
+     * Returns the initial timeout per try, for tasks that have one. The timeout is long enough to elect a new leader.
+     */
     public abstract long firstTryNanos();
 
-    /** Runs a non-blocking task after a delay. A stopping member runs it early; a closed client drops it. */
+    /**
+     * Runs a non-blocking task after a delay. A member that is stopping runs the task early, and a closed client
+     * discards it.
+     */
     public abstract void schedule(Runnable task, long delayNanos);
 
-    /** Whether the member or client that owns this route has stopped. */
+    /** Returns whether the member or client that owns this route has stopped. */
     public abstract boolean hasStopped();
 
-    /** The failure for a request that is submitted before the start or after the shutdown. */
+    /** Returns the failure for a request that is submitted before startup or after shutdown. */
     public abstract Failure notRunning();
 
-    /** Whether the given member is the known leader, and is not this member. */
+    /** Returns whether the given member is the known leader and is not the local member. */
     public abstract boolean knowsLeader(long expected);
 
     /**
-     * Sends one try. Does not block, and replies to the attempt exactly once.
+     * Sends one try of a request. Does not block, and reports the try's outcome to {@code attempt} exactly once.
      *
      * @param leftNanos the timeout of this try
      */
@@ -52,10 +57,11 @@ public abstract class Route {
         return attempts.incrementAndGet();
     }
 
-    /** Retries an attempt after a delay, or earlier if the leader changes. */
+    /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */
     final void park(Attempt<?> attempt, long delayNanos) {
         parked.add(attempt);
-        // Must follow the addition: otherwise an earlier timer could wake the attempt first, and leak the map entry.
+        // Mark the request only after adding it. Otherwise an earlier timer could wake it first, and the map entry
+        // would leak.
         attempt.markParked();
         schedule(attempt::wake, delayNanos);
         if (hasStopped()) {

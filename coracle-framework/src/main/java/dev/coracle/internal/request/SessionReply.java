@@ -5,15 +5,18 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reply that distinguishes a refusal by the log from other failures, which describe only one try of a session
- * command. A refusal by the log is recorded under the command's sequence number, so it holds for all tries, earlier and
- * later.
+ * A callback for a session command that distinguishes refusals recorded in the log from other failures. An ordinary
+ * failure describes only one try. A refusal in the log is stored under the command's sequence number, so it holds for
+ * all earlier and later tries.
  */
 public interface SessionReply<T extends @Nullable Object> extends Reply<T> {
-    /** Called if the state machine refused the command, or its sequence number belongs to another command. */
+    /**
+     * Called if the state machine refused the command, or if the command's sequence number was already used by a
+     * different command.
+     */
     void refusedByLog(Failure refusal);
 
-    /** Reports a refusal by the log. A plain {@link Reply} receives it as an ordinary failure. */
+    /** Reports a refusal that is recorded in the log. A plain {@link Reply} receives it as an ordinary failure. */
     static void refuse(Reply<?> reply, Failure refusal) {
         if (reply instanceof SessionReply<?> session) {
             session.refusedByLog(refusal);

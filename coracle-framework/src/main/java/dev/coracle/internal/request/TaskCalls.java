@@ -13,7 +13,7 @@ public final class TaskCalls {
      * Sends a task once, and reports all errors through the future, like {@link Calls#send}.
      *
      * @param relayed whether a follower should forward the task to the leader
-     * @param leftNanos how long the sender waits for the reply
+     * @param leftNanos how long the sender waits for the response
      */
     public static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
@@ -21,7 +21,10 @@ public final class TaskCalls {
         return send(caller, clusterId, address, task, request, leftNanos);
     }
 
-    /** The same to a host. If its replica forwards the task, the reply is a {@link TaskCodec.Relayed}. */
+    /**
+     * Sends a task once to a replica on a host. If the replica forwards the task to the leader, the response is a
+     * {@link TaskCodec.Relayed}.
+     */
     public static CompletableFuture<byte[]> sendToHost(
             Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
         byte[] request = TaskCodec.request(task, relayed, true, Attempt.forwardedTimeout(leftNanos));

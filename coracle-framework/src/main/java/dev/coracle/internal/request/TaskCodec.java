@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The wire format of {@link LeaderTask} requests and their replies. */
+/** Encodes and decodes {@link LeaderTask} requests and their responses. */
 public final class TaskCodec {
     /** Failure kinds, indexed by their number on the wire. Only append to this list. */
     private static final Failure.Kind[] KINDS = {
@@ -45,23 +45,32 @@ public final class TaskCodec {
      */
     private static final int NULL_RESULT = 255;
 
-    /** Appended to a failure that is a refusal by the log. Older versions neither write nor read this byte. */
+    /**
+     * Appended to a failure to mark it as a refusal that is recorded in the log. Older versions neither write nor read
+     * this byte.
+     */
     private static final byte REFUSED_BY_LOG = 1;
 
-    /** In place of the flag {@code relayed}: a follower forwards the request, and names the leader in its reply. */
+    /**
+     * A third value of the {@code relayed} flag, which asks a follower to forward the request and to include the
+     * leader's ID in its response.
+     */
     private static final int NAMING_RELAY = 2;
 
-    /** The first byte of such a reply. The leader's id and the leader's own reply follow. */
+    /**
+     * The first byte of a response that a follower has relayed. It is followed by the leader's ID and the leader's own
+     * response.
+     */
     private static final int RELAYED_REPLY = 2;
 
     private TaskCodec() {}
 
     /**
-     * A decoded reply.
+     * A decoded response.
      *
-     * @param failure null on success
-     * @param result valid only on success
-     * @param refusedByLog whether the failure is {@linkplain SessionReply a refusal by the log}
+     * @param failure the failure, or null on success
+     * @param result the result, valid only on success
+     * @param refusedByLog whether the failure is {@linkplain SessionReply a refusal recorded in the log}
      */
     record Response<T extends @Nullable Object>(@Nullable Failure failure, T result, boolean refusedByLog) {}
 
@@ -69,7 +78,8 @@ public final class TaskCodec {
      * The header of a request.
      *
      * @param relayed whether a follower should forward the request to the leader
-     * @param namesLeader whether that follower replies with a {@link Relayed}. Only hosts are asked for that
+     * @param namesLeader whether the forwarding follower should respond with a {@link Relayed}; set only in requests to
+     *     hosts
      * @param leftNanos the time until the deadline
      */
     public record Head(boolean relayed, boolean namesLeader, long leftNanos) {
@@ -86,7 +96,9 @@ public final class TaskCodec {
         }
     }
 
-    /** A leader's reply, as a follower passes it on to a client of hosts. */
+    /**
+     * A leader's response together with the leader's ID, as a follower passes it back to the client of a hosted group.
+     */
     public record Relayed(long leader, byte[] reply) {
         public byte[] encode() {
             return new ByteWriter()
@@ -96,7 +108,7 @@ public final class TaskCodec {
                     .toByteArray();
         }
 
-        /** Returns null if the reply was not relayed. */
+        /** Decodes a relayed response, or returns null if the response was not relayed. */
         public static @Nullable Relayed decode(byte[] bytes) {
             int start = 1 + Long.BYTES;
             return bytes.length > start && bytes[0] == RELAYED_REPLY
@@ -128,7 +140,7 @@ public final class TaskCodec {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
             e.log(new MemberLog(group).named("a request succeeded, but its result cannot be encoded"));
-            // The caller would retry a query with an unknown outcome until its deadline.
+            // Do not report a query's outcome as unknown, because the caller would then retry it until the deadline.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
             return failure(Replies.failure(
                     kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
@@ -144,7 +156,7 @@ public final class TaskCodec {
         }
     }
 
-    /** Reads what {@link #writeResult} wrote. */
+    /** Reads a nullable result that was written by {@link #writeResult}. */
     @SuppressWarnings("NullAway") // The result is null only if the state machine returned null.
     public static <R extends @Nullable Object> R readResult(ByteReader in, Codec<R> results, @Nullable Shape written)
             throws MalformedException {
@@ -187,17 +199,20 @@ public final class TaskCodec {
         return new Response<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);
     }
 
-    /** Whether a reply has a result, which may be null. */
+    /** Returns whether an encoded response carries a result, which may be null, rather than a failure. */
     public static boolean isSuccess(byte[] reply) {
         return (reply.length > 0 && reply[0] == 1) || isNullResult(reply);
     }
 
-    /** Whether a reply that is encoded as a failure represents a null result. */
+    /** Returns whether a response uses the special failure encoding that stands for a successful null result. */
     private static boolean isNullResult(byte[] reply) {
         return reply.length > 1 && reply[0] == 0 && Byte.toUnsignedInt(reply[1]) == NULL_RESULT;
     }
 
-    /** Returns the failure in a reply. Null for a success, and for a malformed reply, which its attempt reports. */
+    /**
+     * Returns the failure in an encoded response. Returns null if the response is a success, or if it is malformed,
+     * which is reported later when it is fully decoded.
+     */
     public static @Nullable Failure failureIn(byte[] reply) {
         try {
             return isSuccess(reply) ? null : readFailure(new ByteReader(reply));
@@ -206,7 +221,10 @@ public final class TaskCodec {
         }
     }
 
-    /** Reads a failure. Returns null for a successful reply, leaving the reader at the result. */
+    /**
+     * Reads the failure from a response. For a successful response, returns null and leaves the reader positioned at
+     * the result.
+     */
     public static @Nullable Failure readFailure(ByteReader in) throws MalformedException {
         if (in.bool("done")) {
             return null;

@@ -40,7 +40,7 @@ public record TaskContext(
         long electionNanos) {
     private static final String REPLICATING = "StateReplicate";
 
-    /** Proposes a command in its envelope, if the {@link CommandGate} lets it pass. */
+    /** Proposes an encoded command, including its envelope, if the {@link CommandGate} admits it. */
     public void propose(byte[] data, Needs needed, long deadlineNanos, Reply<@Nullable Object> reply) {
         commands.pass(
                 data,
@@ -123,7 +123,10 @@ public record TaskContext(
         }));
     }
 
-    /** Transfers leadership once the leader's own work is held, but waits for that at most half an election timeout. */
+    /**
+     * Transfers leadership after pausing the leader's background work. Waits at most half an election timeout for that
+     * work to finish.
+     */
     public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
         OwnWork work = ownWork;
         if (work == null || target == node.id()) {
@@ -154,7 +157,10 @@ public record TaskContext(
         timer.schedule(transfer, Math.max(0, Math.min(electionNanos, deadlineNanos - clock.nanoTime()) / 2));
     }
 
-    /** Tries the candidates in turn: one whose disk is full or whose state machine stalls does not take over. */
+    /**
+     * Tries to transfer leadership to each candidate in order until one accepts. A candidate declines if its disk is
+     * full or its state machine is stalled.
+     */
     private void transferToFirst(List<Long> candidates, long deadlineNanos, Reply<?> reply) {
         transferTo(candidates.get(0), deadlineNanos, new Reply<>() {
             @Override

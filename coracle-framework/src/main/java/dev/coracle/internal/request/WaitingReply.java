@@ -1,7 +1,10 @@
 package dev.coracle.internal.request;
 
-/** A reply to a remote caller, whose other requests may be held back until this one has ended. */
+/**
+ * A callback that responds to a remote caller, whose other responses may be delayed until this request completes so
+ * that they can be batched.
+ */
 public interface WaitingReply {
-    /** Says that the request may take long, so that nothing should be held back for it. */
+    /** Signals that this request may take a long time, so nothing else should be delayed for it. */
     void waits();
 }

@@ -4,37 +4,43 @@ import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 
-/** Where a {@link Locator} has sent a try. It tells the try what it has learned since, and learns from it. Thread-safe. */
+/**
+ * The member to which a {@link Locator} has directed one try of a request. Through this interface the try learns about
+ * leader changes, and reports its outcome back to the locator. Thread-safe.
+ */
 public interface Destination {
     Target target();
 
-    /** The member or host that is expected to perform the try. */
+    /** Returns the ID of the member or host that is expected to perform the request. */
     long leader();
 
-    /** What {@link #leader} would be if this member led. */
+    /** Converts a member ID to the kind of ID that {@link #leader} returns, which is a host ID for hosted groups. */
     default long leaderOf(long memberId) {
         return memberId;
     }
 
-    /** Whether the target may pass the try on to the leader. */
+    /** Returns whether the target may forward the request to the leader. */
     boolean relays();
 
-    /** Whether new tries would still go here. */
+    /** Returns whether the locator would still send new requests to this destination. */
     boolean isCurrent();
 
-    /** Whether another leader is known. */
+    /** Returns whether the locator now knows a different leader. */
     boolean isReplaced();
 
-    /** Whether the target leads according to its own reply. */
+    /** Returns whether the target reports itself as the leader in the given response. */
     boolean leads(MemberList reply);
 
-    /** Called by the timer in each tick in which a try is overdue. */
+    /** Called by the timer on every tick while the response to a try is overdue. */
     default void onOverdue() {}
 
-    /** Called when a try was performed: by the member {@code relayedTo}, or by the target if that is 0. */
+    /**
+     * Called when a try has succeeded. {@code relayedTo} is the member that performed the request, or 0 if the target
+     * performed it itself.
+     */
     default void onSuccess(long relayedTo) {}
 
-    /** Called when the target does not lead, has stopped or cannot be reached. */
+    /** Called when the target is not the leader, has stopped, or is unreachable. */
     default void onRefusal(Failure failure) {}
 
     default Failure failureOf(Throwable error) {

@@ -18,40 +18,51 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses among the hosts of a group's replicas: the last known leader, or else one that relays and names the leader. Subclasses
- * tell where the replicas are. Thread-safe.
+ * Chooses the host that receives a hosted group's requests. This is the last known leader if it is reachable, and
+ * otherwise another replica, which relays the request and reports the leader. Subclasses supply the locations of the
+ * replicas. Thread-safe.
  */
 public abstract class HostLocator implements Locator {
     /**
-     * For how long after a host has gone down no replica is asked to relay. It might still take that host for the leader, and
-     * the request would end with an unknown outcome. Afterwards the host may be out of reach for this sender alone.
+     * How long relaying is disabled after a host has gone down. During this time a replica might still forward to that
+     * host as the leader, and the request would end with an unknown outcome. Afterwards relaying is allowed, because
+     * the host may be unreachable only from this sender.
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
-    /** For this long after a replica has named a host as the leader, queries may be relayed to that host. */
+    /** How long queries may be relayed to a host after a replica has reported that host as the leader. */
     private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record Vouched(long host, long sinceNanos) {}
 
     protected final ParkedAttempts parked;
 
-    /** Why the last try or lookup has found no leader. */
+    /** The reason why the last try or lookup found no leader. */
     protected volatile String noLeaderReason = "none answers";
 
     private final String group;
     private final Sender sender;
     private final Map<Long, Target> targets = new ConcurrentHashMap<>();
 
-    /** The id of the leader's host, or 0. A hint: any thread that learns of another one overwrites it. */
+    /**
+     * The ID of the leader's host, or 0 if unknown. This is only a hint, and any thread that learns of a new leader
+     * overwrites it.
+     */
     private volatile long leaderHost;
 
-    /** The last host that could not serve this group. Without a leader, requests go to the one after it. */
+    /**
+     * The last host that could not serve this group. While no leader is known, requests go to the next host after this
+     * one.
+     */
     private volatile long avoidedHost;
 
-    /** The leader that a replica has last named in a refusal. */
+    /** The leader that a replica most recently reported in a NOT_LEADER response, and the time of that response. */
     private volatile Vouched vouched = new Vouched(0, 0);
 
-    /** The future of the last sign of life for which parked attempts have waited. */
+    /**
+     * The most recent {@link Peer#heard} future on which a wake-up of the parked requests was registered. Prevents
+     * duplicate registrations.
+     */
     private volatile @Nullable Object awaited;
 
     protected HostLocator(String group, Sender sender, ParkedAttempts parked) {
@@ -60,26 +71,26 @@ public abstract class HostLocator implements Locator {
         this.parked = parked;
     }
 
-    /** Null if the host is unknown, or cannot serve the group. */
+    /** Returns the peer for a host, or null if the host is unknown or cannot serve the group. */
     protected abstract @Nullable Peer peer(long host);
 
-    /** Asks for news of the group, if there is somebody to ask. */
+    /** Requests the group's current replicas and leader, if there is a host to ask. */
     protected abstract void lookUp();
 
-    /** What it means that a call to a replica has failed. */
+    /** Returns an error message that explains a failed call to a replica. */
     protected abstract String explain(Throwable error, Peer peer);
 
     protected Caller caller(Peer peer) {
         return peer.root().caller;
     }
 
-    /** The id of the leader's host, or 0. */
+    /** Returns the ID of the leader's host, or 0 if unknown. */
     public long leader() {
         return leaderHost;
     }
 
     protected final void onLeader(long host) {
-        // Each write would take the field out of the senders' caches.
+        // Write only on a change, to avoid cache-line invalidation.
         if (leaderHost != host) {
             leaderHost = host;
         }
@@ -92,7 +103,10 @@ public abstract class HostLocator implements Locator {
         return peer != null && !peer.isDown();
     }
 
-    /** Parks the attempt. A lookup that brings news wakes it. */
+    /**
+     * Parks a request for a later retry and starts a lookup. The request is retried early if the lookup returns new
+     * information.
+     */
     protected final void park(Attempt<?> attempt, String reason) {
         attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, describe(reason)));
         lookUp();
@@ -113,7 +127,8 @@ public abstract class HostLocator implements Locator {
         }
         CompletableFuture<?> heard = peer.heard();
         if (!heard.isDone() && !attempt.task().isIdempotent() && !peer.isLocal()) {
-            // If the host is silent, this request could never be taken back and sent to another.
+            // Hold back a non-idempotent request until the host has responded once. If the host were unresponsive, the
+            // request could not safely be resent elsewhere.
             park(attempt, peer.address + " has not answered yet");
             Object sign = heard;
             if (!sign.equals(awaited)) {
@@ -122,8 +137,9 @@ public abstract class HostLocator implements Locator {
             }
             return null;
         }
-        // Only the replica that has a query knows whether it hangs there, and a relay would hide that replica. So a
-        // query is relayed only to a leader that is certainly out of reach, and not merely gone.
+        // Send queries directly where possible. Only the replica that runs a query knows whether the query hangs, and a
+        // relay would hide that replica. Relay a query only if another replica has just confirmed a leader that this
+        // sender cannot reach.
         boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }
@@ -148,7 +164,7 @@ public abstract class HostLocator implements Locator {
         return peer != null && peer.isUp(nowNanos);
     }
 
-    /** The host of any replica; 0 if all are down. */
+    /** Returns the next reachable host that has a replica, or 0 if all such hosts are down. */
     private long otherHost(List<ReplicaRow> replicas, long nowNanos) {
         long avoided = avoidedHost;
         long first = 0;

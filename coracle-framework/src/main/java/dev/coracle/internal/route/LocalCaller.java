@@ -10,9 +10,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a member in this process without the network. It ignores addresses, and leaves timeouts to the sender.
+ * Calls a member in this process directly, without the network. Addresses are ignored, and the sender must enforce
+ * timeouts.
  *
- * @param member gives null while it does not run
+ * @param member supplies the member's call handler, or null while the member is not running
  */
 public record LocalCaller(Supplier<@Nullable CallHandler> member) implements Caller {
     @Override

@@ -3,16 +3,17 @@ package dev.coracle.internal.route;
 import dev.coracle.internal.request.Attempt;
 import org.jspecify.annotations.Nullable;
 
-/** Tells where the leader of one group is. Thread-safe. */
+/** Locates the leader of one group. Implementations are thread-safe. */
 public interface Locator {
     /**
-     * Where to send a try. Returns null if it has dealt with the attempt in another way, usually by parking it until a search ends.
+     * Returns the destination for the next try of a request. Returns null if the locator has handled the request
+     * itself, usually by parking it until a search for the leader ends.
      *
-     * @param nowNanos when the try begins
+     * @param nowNanos the time at which the try begins
      */
     @Nullable
     Destination locate(Attempt<?> attempt, long nowNanos);
 
-    /** See {@link Route#knowsLeader}. */
+    /** Returns whether the given member is the known leader. See {@link Route#knowsLeader}. */
     boolean knowsLeader(long expected);
 }

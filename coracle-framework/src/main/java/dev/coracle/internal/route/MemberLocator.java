@@ -10,14 +10,18 @@ import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a member's own queries to the leader that its node follows. Thread-safe. */
+/** Directs a member's own queries to the leader that the member's Raft node currently follows. Thread-safe. */
 public final class MemberLocator implements Locator {
     private final NodeSlot node;
     private final GroupContacts contacts;
     private final Peers peers;
     private final Target own;
 
-    /** @param own calls this member */
+    /**
+     * Creates a locator for one member.
+     *
+     * @param own the caller that reaches the local member without the network
+     */
     public MemberLocator(NodeSlot node, GroupContacts contacts, Peers peers, Caller own) {
         this.node = node;
         this.contacts = contacts;

@@ -13,43 +13,56 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process to which tries are sent, of any of its groups. While it is used, the sender's timer checks its pending tries, and pings
- * it when it replies to none. While it counts as down, no group sends to it.
+ * Monitors a process to which requests are sent, on behalf of all of that process's groups. While the peer is in use,
+ * the sender's timer checks its pending calls, and pings the peer if none gets a response. No group sends requests to a
+ * peer that is marked as down.
  */
 public final class Peer {
     public static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
 
-    /** After this many ticks without a reply the peer is pinged; after twice as many it counts as down. */
+    /**
+     * The number of ticks without a response after which the peer is pinged. After twice as many ticks it is marked as
+     * down.
+     */
     static final int PING_TICKS = 2;
 
-    /** After this many ticks without a request (30 s), it is no longer watched. */
+    /** The number of ticks without a request (30 s) after which the peer is no longer monitored. */
     private static final int IDLE_TICKS = 150;
 
-    /** A busy peer is pinged this often (10 s), since the reply lists the members. */
+    /** The number of ticks (10 s) between pings of a responsive peer. These pings refresh the list of members. */
     public static final int REFRESH_TICKS = 50;
 
-    /** Each tick schedules the next, so a full heap can end them. After this time, the next request begins them anew. */
+    /**
+     * The time without a tick after which the next request restarts monitoring. Each tick schedules the next one, so an
+     * {@code OutOfMemoryError} can stop the ticks.
+     */
     private static final long UNWATCHED_NANOS = 10 * TICK_NANOS;
 
     public final String address;
 
-    /** The id of the peer's cluster, which for a host is that of its root group; 0 for the sender's own. */
+    /**
+     * The ID of the peer's cluster, or 0 for the sender's own cluster. For a host, this is the cluster ID of its root
+     * group.
+     */
     final long clusterId;
 
-    /** The member that answers pings. */
+    /** The member in the peer's process to which pings are sent. */
     private final Target root;
 
-    /** The thread that removes a try reports its outcome. */
+    /** The calls that await a response from this peer. The thread that removes a call must report its outcome. */
     final PendingCalls<Try> pending = new PendingCalls<>();
 
     private final Peers peers;
     private final Sender sender;
     private final Consumer<MemberList> onPing;
 
-    /** Identifies the chain of ticks; null while there is none. Written under this, and read after a try is added. */
+    /**
+     * A token that identifies the current sequence of ticks, or null while the peer is not monitored. Written while
+     * holding {@code this}, and read after a call is added to the pending set.
+     */
     private volatile @Nullable Object chain;
 
-    /** Completes at the first sign of life since the ticks began. */
+    /** Completes when the peer first responds after monitoring has started. */
     private volatile CompletableFuture<Boolean> heard = new CompletableFuture<>();
 
     private volatile long lastTickNanos;
@@ -57,19 +70,23 @@ public final class Peer {
     private volatile boolean repliedSinceTick;
     private volatile boolean retired;
 
-    /** Written before {@link #down}. */
+    /** The time at which the peer was marked as down. Written before {@link #down}. */
     private volatile long downSinceNanos;
 
     private volatile boolean down;
 
-    // Confined to the timer.
+    // The following fields are accessed only by the timer thread.
     private long ticks;
     private int idleTicks;
     private int silentTicks;
     private long lastReplyTick;
     private boolean hasOverdueTries;
 
-    /** @param address empty for the sender itself, which is never pinged and never down */
+    /**
+     * Creates a peer.
+     *
+     * @param address the peer's address, or empty for the local process, which is never pinged or marked as down
+     */
     Peer(Peers peers, long clusterId, String address, Caller caller, Consumer<MemberList> onPing) {
         this.peers = peers;
         this.clusterId = clusterId;
@@ -79,7 +96,9 @@ public final class Peer {
         root = new Target(sender, this, caller, clusterId);
     }
 
-    /** The member of a single cluster, or a host's member of the root group. */
+    /**
+     * Returns the process's main member: the only member of a standalone process, or a host's member of the root group.
+     */
     public Target root() {
         return root;
     }
@@ -88,9 +107,9 @@ public final class Peer {
         return address.isEmpty();
     }
 
-    /** Whether tries may go to this peer. Asking keeps it watched. */
+    /** Returns whether requests may be sent to this peer. Calling this method also starts or prolongs monitoring. */
     public boolean isUp(long nowNanos) {
-        // The senders read these fields, and each write would take them out of their processors' caches.
+        // Write only on a change, to avoid cache-line invalidation in the sending threads.
         if (!usedSinceTick) {
             usedSinceTick = true;
         }
@@ -112,7 +131,7 @@ public final class Peer {
         return heard;
     }
 
-    /** Ends the watching as soon as no try is pending. */
+    /** Stops monitoring this peer as soon as no call is pending. */
     public void retire() {
         retired = true;
     }
@@ -121,7 +140,7 @@ public final class Peer {
         return retired;
     }
 
-    // ---- signs of life
+    // ---- liveness
 
     void onReply() {
         if (!repliedSinceTick) {
@@ -129,7 +148,10 @@ public final class Peer {
         }
     }
 
-    /** A call that has arrived may fail for reasons of its own, which say nothing about the peer. */
+    /**
+     * Marks the peer as down if a call failed to connect or a certificate was rejected. Other errors may be specific to
+     * the call, and say nothing about the peer.
+     */
     void onFailedCall(Throwable error) {
         if (Calls.isUntrusted(error) || Calls.foundNoConnection(error)) {
             repliedSinceTick = false;
@@ -145,14 +167,15 @@ public final class Peer {
     }
 
     void onError(Throwable error) {
-        // With overdue tries, the refusal may come from the sender's own limit instead.
+        // An OVERLOADED error shows that the peer is alive, unless calls are overdue: then it may come from the
+        // sender's own limit.
         if (!hasOverdueTries && Calls.is(CallException.Kind.OVERLOADED, error)) {
             markAlive();
         }
         onFailedCall(error);
     }
 
-    /** Called by the timer. */
+    /** Marks the peer as responsive. Must be called on the timer thread. */
     public void markAlive() {
         silentTicks = 0;
         down = false;
@@ -166,12 +189,18 @@ public final class Peer {
         }
     }
 
-    /** For how long the peer has been silent; 0 until that counts as being down. Called by the timer. */
+    /**
+     * Returns how long the peer has been unresponsive, or 0 if that is not yet long enough to count as down. Must be
+     * called on the timer thread.
+     */
     long silentNanos() {
         return silentTicks < 2 * PING_TICKS ? 0 : silentTicks * TICK_NANOS;
     }
 
-    /** Whether it has stopped replying to tries, whatever it does with pings. Called by the timer. */
+    /**
+     * Returns whether the peer has stopped responding to requests, even if it still responds to pings. Must be called
+     * on the timer thread.
+     */
     public boolean isStalled() {
         return ticks - lastReplyTick >= PING_TICKS;
     }
@@ -228,20 +257,21 @@ public final class Peer {
     }
 
     private synchronized boolean maybeUnwatch(Object own) {
-        // Cleared before the tries are looked at, so that none goes unwatched.
+        // Clear the token before checking for pending calls, so that a concurrently added call is never left
+        // unmonitored.
         chain = null;
         if (!pending.isEmpty()) {
             chain = own;
             return false;
         }
         peers.onWatched(this, false);
-        // Nothing is known about a peer that is not watched, so the next request may try it.
+        // Reset the state: an unmonitored peer may have recovered, so the next request is allowed to try it.
         silentTicks = 0;
         down = false;
         return true;
     }
 
-    /** Fails the pending tries because the sender has stopped. Any thread may call. */
+    /** Fails all pending calls because the sender has stopped. May be called from any thread. */
     void close() {
         oldestFirst(call -> true).forEach(Try::close);
     }

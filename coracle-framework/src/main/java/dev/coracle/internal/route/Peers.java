@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The peers of one {@link Sender}. Thread-safe. */
+/** The registry of the peers to which one {@link Sender} sends requests. Thread-safe. */
 public final class Peers {
     public final Sender sender;
 
@@ -17,7 +17,7 @@ public final class Peers {
     private final Peer local;
     private final Map<Long, Peer> byId = new ConcurrentHashMap<>();
 
-    /** Invariant: a peer with a pending try is among these. Guarded by itself. */
+    /** The peers that are being monitored, which include every peer with a pending call. The set is its own lock. */
     private final Set<Peer> watched = new LinkedHashSet<>();
 
     public Peers(Sender sender, Caller caller) {
@@ -26,17 +26,20 @@ public final class Peers {
         local = create(0, "", list -> {});
     }
 
-    /** The sender itself. */
+    /** Returns the peer that represents the local process. */
     public Peer local() {
         return local;
     }
 
-    /** A new peer, whose replies to pings are reported on the timer. */
+    /** Creates a peer whose ping responses are passed to {@code onPing} on the timer thread. */
     public Peer create(long clusterId, String address, Consumer<MemberList> onPing) {
         return new Peer(this, clusterId, address, caller, onPing);
     }
 
-    /** The peer of a member or host, which stays the same as long as its cluster and its address do. */
+    /**
+     * Returns the peer for a member or host. The same instance is returned as long as the cluster ID and the address do
+     * not change.
+     */
     public Peer of(long id, long clusterId, String address) {
         Peer known = byId.get(id);
         if (known != null && known.clusterId == clusterId && known.address.equals(address)) {
@@ -47,7 +50,7 @@ public final class Peers {
         return won ? next : of(id, clusterId, address);
     }
 
-    /** The addresses that count as down. */
+    /** Returns the addresses of the peers that are marked as down. */
     public List<String> down() {
         return watched().stream().filter(Peer::isDown).map(peer -> peer.address).toList();
     }
@@ -68,7 +71,10 @@ public final class Peers {
         }
     }
 
-    /** Fails the pending tries after a client was closed, whose timer drops its tasks. */
+    /**
+     * Fails all pending calls when a client is closed. The peers cannot do so themselves, because a closed client's
+     * timer no longer runs tasks.
+     */
     public void close() {
         watched().forEach(Peer::close);
     }

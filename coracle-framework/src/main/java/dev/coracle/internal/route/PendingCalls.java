@@ -12,18 +12,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of calls that are added and removed very often, and listed rarely. Consecutive calls share a page of slots, so that
- * most need no lock and no entry in a table. Thread-safe.
+ * A concurrent set of calls, optimized for frequent additions and removals and rare iteration. Consecutive calls share
+ * a fixed-size array of slots (a page), so most operations need neither a lock nor a hash table entry. Thread-safe.
  *
  * @param <T> the type of the calls
  */
 final class PendingCalls<T extends PendingCalls.Call> {
-    /** Few, since one call that waits for long keeps its whole page in memory. */
+    /** The number of slots per page. Kept small, because a single long-running call keeps its whole page in memory. */
     private static final int PAGE_SLOTS = 32;
 
-    /** A call that knows its place in the set. */
+    /** A call that stores its own page and slot, so that it can be removed in constant time. */
     abstract static class Call extends RemoteReply {
-        // Written before the slot is filled, which publishes them.
+        // These fields are written before the call is stored in its slot. That volatile write publishes them.
         private @Nullable Page<?> page;
         private int slot;
 
@@ -32,14 +32,14 @@ final class PendingCalls<T extends PendingCalls.Call> {
         }
     }
 
-    /** Each slot is used once. */
+    /** A fixed-size array of slots for calls. Slots are never reused. */
     private static final class Page<T> {
         final AtomicReferenceArray<@Nullable T> slots = new AtomicReferenceArray<>(PAGE_SLOTS);
         final AtomicInteger claimed = new AtomicInteger();
         final AtomicInteger emptied = new AtomicInteger();
     }
 
-    /** The pages with a slot that holds a call or is still unused. */
+    /** The live pages: those with at least one slot that holds a call or has not been used yet. */
     private final Set<Page<T>> pages = ConcurrentHashMap.newKeySet();
 
     private volatile Page<T> newest = new Page<>();
@@ -71,7 +71,7 @@ final class PendingCalls<T extends PendingCalls.Call> {
         return newest;
     }
 
-    /** Removes a call that was added. Returns true to only one caller. */
+    /** Removes a call that was added earlier. If several threads remove the same call, exactly one gets true. */
     boolean remove(Call call) {
         Page<?> page = Objects.requireNonNull(call.page);
         if (page.slots.getAndSet(call.slot, null) == null) {
@@ -83,7 +83,7 @@ final class PendingCalls<T extends PendingCalls.Call> {
         return true;
     }
 
-    /** The calls, in no particular order. */
+    /** Returns the pending calls, in no particular order. */
     Stream<T> stream() {
         return pages.stream()
                 .flatMap(page -> IntStream.range(0, PAGE_SLOTS).mapToObj(page.slots::get))

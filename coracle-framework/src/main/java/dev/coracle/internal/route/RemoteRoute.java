@@ -12,9 +12,15 @@ import java.util.Map;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a group's tries to where its {@link Locator} says. It has no thread, timer or connection of its own. Thread-safe. */
+/**
+ * A route that sends each try of a group's requests to the destination chosen by a {@link Locator}. The route owns no
+ * threads, timers or connections. Thread-safe.
+ */
 public final class RemoteRoute extends Route {
-    /** A group's part of a client's budget of calls, which counts in bytes. */
+    /**
+     * One group's share of a client's limit on concurrent calls. The underlying budget counts bytes, so each call is
+     * charged a fixed number of units.
+     */
     public record Limit(ByteBudget.Share calls, String group) {
         public static final int CALL_UNITS = 1024;
         public static final Limit NONE = new Limit(ByteBudget.Share.UNLIMITED, "");
@@ -24,15 +30,22 @@ public final class RemoteRoute extends Route {
     final ResultDecoder results;
     final Limit limit;
 
-    /** The first member that has left a query without a reply. */
+    /** For each query, the first member that received the query and failed without responding. */
     final Map<Attempt<?>, Try.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** The id of the cluster that may have applied an attempt. No other cluster knows its outcome. */
+    /**
+     * For each request with an unknown outcome, the ID of the cluster that may have applied it. Only that cluster can
+     * deduplicate a retry.
+     */
     final Map<Attempt<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final Locator locator;
 
-    /** @param parked the locator wakes these when it has news */
+    /**
+     * Creates a route for one group.
+     *
+     * @param parked the requests that await a retry; the locator wakes them when it learns of a leader
+     */
     public RemoteRoute(Sender sender, Locator locator, ParkedAttempts parked, ResultDecoder results, Limit limit) {
         super(parked);
         this.sender = sender;
@@ -80,7 +93,8 @@ public final class RemoteRoute extends Route {
         }
         long clusterId = destination.target().peer.clusterId;
         if (attempt.hasUnknownOutcome() && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
-            // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
+            // Do not retry in a different cluster. The caller sees an unknown outcome, because an earlier try may have
+            // been applied.
             attempt.failed(
                     Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
         } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {

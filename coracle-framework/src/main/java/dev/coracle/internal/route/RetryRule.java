@@ -1,32 +1,36 @@
 package dev.coracle.internal.route;
 
 /**
- * Decides what becomes of a try that has no reply. A try that is merely slow waits, since repeating it would add to the load. A
- * query may be the reason why its member hangs or dies, so it must not reach one leader after the other.
+ * Decides whether a call without a response should keep waiting, be retried, or fail. A call that is merely slow keeps
+ * waiting, because a retry would add load. Queries are retried sparingly, because a query that hangs or crashes one
+ * leader would do the same to the next.
  */
 final class RetryRule {
     enum Request {
-        /** It must not be applied twice. */
+        /** A request that must not be applied twice. */
         ONCE,
-        /** It does no harm twice, like a command in a session. */
+        /** A request that is safe to send twice, such as a command in a session. */
         IDEMPOTENT,
         QUERY,
-        /** A query that its member has named as the one that keeps it busy. */
+        /** A query that the receiving member has reported as keeping its state machine busy. */
         SLOW_QUERY
     }
 
-    /** What is known of the member that has the try. */
+    /** The known state of the member to which the call was sent. */
     enum Contact {
-        /** It answers pings, and may still begin a query. */
+        /** The member responds to pings and may still start the query. */
         LEADS,
-        /** It answers pings, and begins no more queries, or is too old to tell. */
+        /**
+         * The member responds to pings, but either is no longer the leader and starts no more queries, or runs a
+         * version too old to report slow queries.
+         */
         DEPOSED,
-        /** It answers pings, which says nothing about the leader that it has passed the try on to. */
+        /** The member responds to pings, but only relays the call, so the state of the leader is unknown. */
         RELAYS,
         SILENT,
-        /** It has been silent for the whole time of a try. */
+        /** The member has been unresponsive for the whole timeout of a try. */
         LONG_SILENT,
-        /** The connection to it, or from it to the leader, has ended the try. */
+        /** The call failed because the connection to the member, or from the member to the leader, broke. */
         BROKEN
     }
 
@@ -39,8 +43,10 @@ final class RetryRule {
     private RetryRule() {}
 
     /**
-     * @param replaced whether another leader is known
-     * @param mayBeLost whether a query goes on if this leader has failed while it had it
+     * Decides what to do with a call that has no response.
+     *
+     * @param replaced whether a different leader is now known
+     * @param mayBeLost whether a query may be retried if this leader failed while processing it
      */
     static Verdict decide(Request request, Contact contact, boolean replaced, boolean mayBeLost) {
         boolean broken = contact == Contact.BROKEN;
@@ -55,7 +61,7 @@ final class RetryRule {
                 }
                 yield contact == Contact.DEPOSED || mayBeLost ? Verdict.REPEAT : Verdict.GIVE_UP;
             }
-            // A member that still answers refuses the query itself if it hangs.
+            // Keep waiting while the member is responsive: it refuses the query itself if the query hangs.
             case SLOW_QUERY -> broken || (replaced && silent) ? Verdict.GIVE_UP : Verdict.WAIT;
         };
     }

@@ -10,11 +10,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The client, host or member that sends tries.
+ * The clock, timer and settings of the client, host or member that sends requests.
  *
  * @param timer runs tasks one at a time, as {@link Route#schedule} does
- * @param repeatsLostQueries whether a query that one leader has left without a reply is sent to the next
- * @param codecs takes a reply that arrives while the application's thread is still sending
+ * @param repeatsLostQueries whether a query is retried on the next leader if a leader fails without responding to it
+ * @param codecs decodes a response that arrives while the application's thread is still sending the request
  */
 public record Sender(
         Clock clock,
@@ -24,12 +24,12 @@ public record Sender(
         Supplier<Failure> notRunning,
         boolean repeatsLostQueries,
         Executor codecs) {
-    /** Runs a task that does not block after a delay. */
+    /** Schedules non-blocking tasks to run after a delay. */
     public interface Timer {
         void schedule(Runnable task, long delayNanos);
     }
 
-    /** A member or a host, which stops with its node. */
+    /** Creates the sender for a member or host. The sender counts as stopped once the Raft node has stopped. */
     public static Sender of(
             NodeSlot node, RequestTimer timer, Timing timing, boolean repeatsLostQueries, Executor codecs) {
         return new Sender(

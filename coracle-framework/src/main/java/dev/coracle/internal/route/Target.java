@@ -6,7 +6,7 @@ import dev.coracle.internal.rpc.MemberList;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** One group's member at a {@link Peer}, and what it has last said about itself. */
+/** The member of one group in a {@link Peer}'s process, together with the status that the member last reported. */
 public final class Target {
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(2);
 
@@ -18,10 +18,16 @@ public final class Target {
 
     private final Sender sender;
 
-    /** Null before the first one, and after the reply to the query that it named as slow. */
+    /**
+     * The member's latest status. Null before the first status arrives, and after the query that the status reported as
+     * slow has completed.
+     */
     volatile @Nullable Report report;
 
-    /** No question is asked before this time, so one whose end was lost blocks no later ones. Confined to the timer. */
+    /**
+     * The earliest time for the next status request. A time is used instead of an in-progress flag, so that a lost
+     * callback cannot block later requests. Accessed only by the timer thread.
+     */
     private long nextAskNanos;
 
     Target(Sender sender, Peer peer, Caller caller, long clusterId) {
@@ -32,7 +38,10 @@ public final class Target {
         nextAskNanos = sender.clock().nanoTime();
     }
 
-    /** Asks who leads and which query is slow, unless that is under way. Called by the timer. */
+    /**
+     * Asks the member for its leader and its slow query, unless such a request is already in progress. Must be called
+     * on the timer thread.
+     */
     void ask() {
         long nowNanos = sender.clock().nanoTime();
         if (nowNanos - nextAskNanos < 0) {

@@ -16,14 +16,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call with an attempt's request. It gets all the time that the request has left, and ends earlier only as {@link RetryRule}
- * says: a leader at which a shorter call ran out would report an overload, which is final.
+ * One try of a request: a single call to one member. The call gets all of the request's remaining time, and is
+ * abandoned earlier only if {@link RetryRule} says so. A shorter timeout could expire on a busy leader, which would
+ * report an overload, and overloads are not retried.
  */
 final class Try extends PendingCalls.Call {
-    /** A member that has named a query as slow this shortly before an equal one was sent may still run it. */
+    /**
+     * How long a member's report of a slow query stays relevant. If an identical query is sent within this time, the
+     * member may still be running the slow one.
+     */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Who has left a query without a reply: a leader, or else the relay at an address. */
+    /**
+     * The member that failed without responding to a query: either a leader, identified by its ID, or a relay,
+     * identified by its address.
+     */
     record Suspect(long leader, String relay) {
         static Suspect leader(long leader) {
             return new Suspect(leader, "");
@@ -36,13 +43,16 @@ final class Try extends PendingCalls.Call {
     private final Target target;
     private final long sentNanos;
 
-    /** How long the peer may be silent. */
+    /** How long the peer may be unresponsive before this try times out. */
     private final long tryNanos;
 
-    /** Null until the request is handed to the network. */
+    /** The future of the network call, or null until the request has been handed to the transport. */
     private volatile @Nullable CompletableFuture<byte[]> sent;
 
-    /** Set before {@link #sent} is read, and read after that is set, so that one side cancels the request. */
+    /**
+     * Whether the try has been abandoned. The abandoning thread sets this flag and then reads {@link #sent}, and the
+     * sending thread does the reverse, so at least one of them cancels the call.
+     */
     private volatile boolean abandoned;
 
     Try(RemoteRoute route, Attempt<?> attempt, Destination destination, long sentNanos, long tryNanos) {
@@ -71,7 +81,7 @@ final class Try extends PendingCalls.Call {
         }
         LeaderTask<?> task = attempt.task();
         long leftNanos = attempt.deadlineNanos() - sentNanos;
-        // Without relaying, a member of any version says at once that it no longer leads.
+        // If relaying is off, a deposed leader of any version responds with NOT_LEADER immediately.
         boolean relays = destination.relays();
         attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
@@ -84,7 +94,7 @@ final class Try extends PendingCalls.Call {
         expect(call);
     }
 
-    /** Returns true to only one caller, who reports the outcome. */
+    /** Removes this call from the pending set. Returns true for exactly one caller, which must report the outcome. */
     private boolean maybeEnd() {
         boolean first = target.peer.pending.remove(this);
         if (first) {
@@ -93,7 +103,7 @@ final class Try extends PendingCalls.Call {
         return first;
     }
 
-    // ---- the call ends
+    // ---- responses and errors
 
     @Override
     protected void onReply(byte[] bytes) {
@@ -108,7 +118,7 @@ final class Try extends PendingCalls.Call {
         if (slow
                 && failure != null
                 && (failure.kind() == Failure.Kind.TIMED_OUT || failure.kind() == Failure.Kind.OVERLOADED)) {
-            // Its time has run out there, and what is left must not carry it to the next leader.
+            // Do not retry a slow query that timed out, because it would keep the next leader busy too.
             attempt.giveUp(failure);
             return;
         } else if (slow) {
@@ -120,7 +130,8 @@ final class Try extends PendingCalls.Call {
             }
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
-            // The relay has lost its own call to the leader, which may be a newer one than the sender knows.
+            // The relay's own call to the leader failed. Suspect the leader that the relay reports, which may be newer
+            // than the one known here.
             onFailure(failure, Suspect.leader(destination.leaderOf(failure.leader())));
             return;
         } else {
@@ -158,20 +169,29 @@ final class Try extends PendingCalls.Call {
         }
     }
 
-    // ---- the call has no reply
+    // ---- calls without a response
 
-    /** The silence of a poll says nothing while its leader is well. */
+    /**
+     * Returns whether the response is late enough to check on. A long poll is not overdue while its destination is
+     * still the current, reachable leader.
+     */
     boolean isOverdue(long nowNanos) {
         return isExpired(nowNanos)
                 || (nowNanos - sentNanos >= Peer.TICK_NANOS && !(attempt.task().mayWait() && destination.isCurrent()));
     }
 
-    /** The network enforces the deadlines of its calls, and knows whether they have left. */
+    /**
+     * Returns whether a call to the local process has passed its deadline. Remote calls are left to the transport,
+     * which enforces their deadlines and knows whether they were sent.
+     */
     private boolean isExpired(long nowNanos) {
         return target.peer.isLocal() && nowNanos - attempt.deadlineNanos() >= 0;
     }
 
-    /** Called by the timer in each tick in which the try is overdue. */
+    /**
+     * Decides whether to keep waiting for the response, retry, or fail. Called by the timer on every tick while the
+     * response is overdue.
+     */
     void check(long nowNanos) {
         if (isExpired(nowNanos)) {
             abandon(Failure.Kind.TIMED_OUT, "the state machine did not answer in time", attempt::failed);
@@ -203,7 +223,10 @@ final class Try extends PendingCalls.Call {
         return attempt.task().isIdempotent() ? Request.IDEMPOTENT : Request.ONCE;
     }
 
-    /** A query that ends its process at once is never named as slow. */
+    /**
+     * Returns whether the member has recently reported this query as slow. A query that crashes its process immediately
+     * is never reported.
+     */
     private boolean isSlow() {
         Target.Report report = target.report;
         return report != null
@@ -231,7 +254,10 @@ final class Try extends PendingCalls.Call {
         return Contact.DEPOSED;
     }
 
-    /** A relay that has failed may have been elected meanwhile, and have run the query itself. */
+    /**
+     * Returns the member to blame for a lost query. A failed relay is blamed itself, because it may have been elected
+     * in the meantime and run the query.
+     */
     private Suspect suspect(Contact contact) {
         return destination.relays() && contact != Contact.RELAYS
                 ? new Suspect(RawNode.NONE, target.peer.address)
@@ -267,7 +293,7 @@ final class Try extends PendingCalls.Call {
         return target.peer.isLocal() ? "this process" : target.peer.address;
     }
 
-    /** Called when the sender has stopped. */
+    /** Abandons the call with an unknown outcome because the sender has stopped. */
     void close() {
         abandon(Failure.Kind.UNKNOWN, route.notRunning().text() + " before the reply arrived", attempt::failed);
     }

@@ -2,18 +2,21 @@ package dev.coracle.internal.rpc;
 
 import java.util.Arrays;
 
-/** The kinds of calls that a member serves. The numbers are part of the wire format. See also {@link Receiver}. */
+/** The types of RPC that a member serves. The numbers are part of the wire format. See also {@link Receiver}. */
 public enum CallKind {
     /** Returns the receiver's {@link Identity}. */
     IDENTIFY(1, Role.MEMBER, Purpose.OPERATION),
 
-    /** Confirms that an id may be used with an incarnation. The reply is sent once that is durable, and may hold the receiver's id. */
+    /**
+     * Confirms that a member ID may be used with an incarnation (the ID of a data directory). The response is sent once
+     * the confirmation is durable, and may include the receiver's ID.
+     */
     CONFIRM_IDENTITY(2, Role.MEMBER, Purpose.OPERATION),
 
-    /** Returns a ticket: an id and the other data that a node needs to join. */
+    /** Returns a join ticket, which holds the member ID and the other data that a node needs to join the cluster. */
     JOIN_TICKET(3, Role.MEMBER, Purpose.OPERATION),
 
-    /** Adds a node that has a ticket. */
+    /** Adds a node that has a join ticket to the cluster. */
     JOIN(4, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Replicates a command. */
@@ -34,7 +37,7 @@ public enum CallKind {
     /** Changes the membership with raftify's semantics. */
     CHANGE_MEMBERS(10, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
-    /** Opens a client session and returns its id. */
+    /** Opens a client session and returns its ID. */
     OPEN_SESSION(11, Role.CLIENT, Purpose.STATE_ACCESS),
 
     /** Replicates a command in a client session. */
@@ -43,25 +46,28 @@ public enum CallKind {
     /** Closes a client session. */
     CLOSE_SESSION(13, Role.CLIENT, Purpose.CLEANUP),
 
-    /** Returns the name of the receiver's dialect. */
+    /** Returns the name of the receiver's protocol dialect. */
     DIALECT(14, Role.CLIENT, Purpose.OPERATION),
 
     /**
-     * Returns the {@code Joiner} of a node that will request its own promotion to voter. Unknown to versions that must
-     * be added as voters immediately.
+     * Returns the {@code Joiner} record of a node that will request its own promotion to voter. Not supported by older
+     * versions, which must be added as voters immediately.
      */
     IDENTIFY_JOINER(15, Role.MEMBER, Purpose.OPERATION),
 
-    /** Changes roles or removes members in one step. Unknown to versions without {@code MemberChanges}. */
+    /**
+     * Changes roles or removes members in one configuration change. Not supported by versions that lack
+     * {@code MemberChanges}.
+     */
     CHANGE_ROLES(16, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
-    /** Starts a backup, or returns the next piece of its snapshot. */
+    /** Starts a backup, or returns the next chunk of the backup's snapshot. */
     BACKUP(17, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Replicates a command and also returns its log index. */
     PROPOSE_WITH_INDEX(18, Role.CLIENT, Purpose.COMMAND),
 
-    /** Waits until the receiver has applied an index. The reply is empty. */
+    /** Waits until the receiver has applied the log up to a given index. The response is empty. */
     AWAIT_APPLIED(19, Role.CLIENT, Purpose.PRECONDITION),
 
     /** Runs a query on the leader's state machine. */
@@ -76,63 +82,84 @@ public enum CallKind {
     /** Takes a snapshot on the receiver and returns its index. */
     SNAPSHOT(23, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Returns the {@code Shape} of the leader's results, to a caller that has met unknown components. */
+    /**
+     * Returns the schema ({@code Shape}) of the leader's results. Sent by a caller that has received a result with
+     * fields that it does not know.
+     */
     RESULT_SHAPE(24, Role.CLIENT, Purpose.PRECONDITION),
-    /** Prepares the receiver for a verification, or returns its progress and its state's digest. */
+    /**
+     * Prepares the receiver for a comparison of the members' states, or returns the receiver's progress and the digest
+     * of its state.
+     */
     DIGEST(40, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Pins what a verification compares, and writes its beginning. Refused only if the application's code has not begun. */
+    /**
+     * Tests whether the receiver can pin its state for a verification and start to serialize it. The call is refused
+     * only if no application code has run yet.
+     */
     TRY_PIN(41, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Returns the receiver's version, and may close its way back to older ones. */
+    /** Returns the receiver's version. The request can also make the receiver rule out a rollback to older versions. */
     VERSION(50, Role.MEMBER, Purpose.OPERATION),
 
-    /** Raises the version that the cluster requires. */
+    /** Raises the minimum version that the cluster requires of its members. */
     REQUIRE_VERSION(51, Role.CLIENT, Purpose.PRECONDITION),
 
     /**
-     * Returns whether the receiver is empty or a member. The request is a flag: whether an empty receiver's reply may decide
-     * that a cluster is founded.
+     * Returns whether the receiver has no data yet or is already a member. The request holds one flag, which says
+     * whether an empty receiver's response may be used to decide to bootstrap a cluster.
      */
     PRESENCE(60, Role.MEMBER, Purpose.OPERATION),
 
-    /** Returns a host's {@link GroupLocations} for the names in the request. */
+    /** Returns the {@link GroupLocations} that a host knows for the group names in the request. */
     LOCATE(70, Role.CLIENT, Purpose.OPERATION),
 
     /** Returns a host's {@code HostStatus}. */
     HOST_STATUS(71, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Spreads the groups' leaders over the hosts, and returns how many have moved. A flag limits it to the assigned groups that the receiver leads. */
+    /**
+     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. A flag restricts the call
+     * to the assigned groups that the receiver leads.
+     */
     BALANCE_LEADERS(72, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Starts the receiver's stopped replica of a group again. The reply is empty. */
+    /** Restarts the receiver's stopped replica of a group. The response is empty. */
     RESTART_REPLICA(73, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Removes a host whose files are gone. */
+    /** Removes a host that has permanently lost its data. */
     REMOVE_LOST(74, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
     /** Returns the catalogue of a host's groups, after a linearizable read. */
     CATALOGUE(75, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** {@link #BACKUP} for the hosted group whose name precedes the request. The reply is empty if it does not run there. */
+    /**
+     * Works like {@link #BACKUP} for a hosted group, whose name comes first in the request. The response is empty if
+     * the receiver does not run the group.
+     */
     GROUP_BACKUP(76, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** A step of a backup whose groups are cut at one moment. */
+    /** Performs one step of a backup that is consistent across groups. */
     GROUP_CUT(77, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Replicates a command with a key. */
+    /** Replicates a command that has an idempotency key. */
     PROPOSE_WITH_KEY(80, Role.CLIENT, Purpose.COMMAND),
 
-    /** Hands over the messages of another group. */
+    /** Delivers messages sent by another group. */
     DELIVER(81, Role.MEMBER, Purpose.COMMAND),
 
-    /** An operator's request about the effects. */
+    /** Performs an operator's request concerning a group's effects (events, timers and messages). */
     EFFECTS(82, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Returns the receiver's calendar time in milliseconds, and whether a majority has agreed with that calendar. */
+    /**
+     * Returns the receiver's wall-clock time in milliseconds, and whether a majority of the members has agreed with
+     * that clock.
+     */
     TIME(83, Role.MEMBER, Purpose.OPERATION),
 
-    /** Waits like {@link #AWAIT_APPLIED}, and returns since when the receiver's effects agree with the log; see {@code ChangeVote}. */
+    /**
+     * Waits like {@link #AWAIT_APPLIED}, and then returns the point from which the receiver's effects have matched
+     * those recorded in the log. See {@code ChangeVote}.
+     */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
     /** Returns a host's {@code HostProfile}. */
@@ -141,22 +168,22 @@ public enum CallKind {
     /** Returns a {@code PlacementStatus}. */
     PLACEMENT(91, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Begins to move a replica from one host to another. The reply is empty. */
+    /** Starts moving a replica from one host to another. The response is empty. */
     MOVE_REPLICA(92, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Undoes a group's move. The reply is empty. */
+    /** Cancels the move of a group's replica. The response is empty. */
     CANCEL_MOVE(112, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Pauses or resumes the planning of moves. The reply is empty. */
+    /** Pauses or resumes the planning of replica moves. The response is empty. */
     PAUSE_MOVES(93, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Creates a group, and replies when it takes commands. The reply is empty. */
+    /** Creates a group, and responds once the group accepts commands. The response is empty. */
     CREATE_GROUP(94, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Deletes a group or a set of shards, and returns a {@code DeletionReport}. */
     DELETE_GROUP(95, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Has the receiver's stopped replica of a group replaced by a fresh copy. The reply is empty. */
+    /** Replaces the receiver's stopped replica of a group with a fresh copy. The response is empty. */
     REPAIR_REPLICA(96, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Plans or performs the recovery of a group, and returns a {@code GroupRecovery}. */
@@ -165,34 +192,42 @@ public enum CallKind {
     /** Returns the {@code ReplicaFacts} of the receiver's replica of a group. */
     REPLICA_FACTS(98, Role.MEMBER, Purpose.OPERATION),
 
-    /** A step of a restore into a running cluster; see {@code RestoreStep}. */
+    /** Performs one step of restoring a backup into a running cluster. See {@code RestoreStep}. */
     RESTORE(99, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Succeeds when a group's leader has proven that it leads. */
+    /** Waits until a group's leader has confirmed its leadership. */
     AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
 
-    /** A question about a group's effects; see {@code InquiryTask}. */
+    /** Queries the state of a group's effects. See {@code InquiryTask}. */
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Finds or accepts the gaps in the messages between all groups, and returns a {@code GapReport}. */
+    /** Finds or accepts gaps in the message sequences between all groups, and returns a {@code GapReport}. */
     GAPS(111, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** The catalogue as the receiver has applied it, for a backup without a majority of the hosts. */
+    /**
+     * Returns the receiver's local, possibly stale copy of the catalogue. Used for a backup when no majority of the
+     * hosts is available.
+     */
     KNOWN_CATALOGUE(120, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Tells or asks when the last backup was completed; see {@code BackupRecorder}. */
+    /** Records or returns the completion time of the last backup. See {@code BackupRecorder}. */
     LAST_BACKUP(127, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** A call to the leader's {@code DecidingStateMachine}, which decodes it on the applier. */
+    /** Calls the leader's {@code DecidingStateMachine}, which decodes the request on the applier thread. */
     CALL_MACHINE(84, Role.CLIENT, Purpose.STATE_ACCESS),
 
-    /** The same from an operator. */
+    /**
+     * Calls the leader's {@code DecidingStateMachine} like {@link #CALL_MACHINE}, but requires the administrator role.
+     */
     ADMINISTER_MACHINE(85, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Stands for every number that this version does not know. Never sent. */
+    /** Represents any RPC number that this version does not know. Never sent. */
     UNKNOWN(0, Role.MEMBER, Purpose.OPERATION);
 
-    /** What a caller's certificate must grant. Each role may also make the calls of the roles before it. */
+    /**
+     * The role that a caller's certificate must grant for a call. Each role includes the permissions of the roles
+     * declared before it.
+     */
     public enum Role {
         CLIENT,
         ADMINISTRATOR,
@@ -200,17 +235,17 @@ public enum CallKind {
     }
 
     private enum Purpose {
-        /** Is needed to join or to operate a cluster. */
+        /** A call that is needed to join or operate a cluster. */
         OPERATION,
         /** An operation that adds, removes or changes a member. */
         MEMBER_CHANGE,
-        /** Carries commands of the application. */
+        /** A call that carries application commands. */
         COMMAND,
-        /** Uses the replicated state without a command of the application. */
+        /** A call that uses the replicated state but carries no application command. */
         STATE_ACCESS,
-        /** Frees replicated state that would also expire. */
+        /** A call that frees replicated state early, such as a session that would otherwise expire. */
         CLEANUP,
-        /** Waits for, or brings about, what the application's next request needs. */
+        /** A call that waits for, or establishes, a precondition of the application's next request. */
         PRECONDITION
     }
 
@@ -236,7 +271,7 @@ public enum CallKind {
         return kinds;
     }
 
-    /** Returns the kind with a number from the wire, or {@link #UNKNOWN}. */
+    /** Returns the RPC type with the given wire number, or {@link #UNKNOWN}. */
     public static CallKind of(int number) {
         return number >= 0 && number < BY_NUMBER.length ? BY_NUMBER[number] : UNKNOWN;
     }
@@ -249,12 +284,12 @@ public enum CallKind {
         return role;
     }
 
-    /** Whether the call is served even when clients have used up their share of the port. */
+    /** Returns whether the call is served even when clients have exhausted their share of the port's capacity. */
     public boolean isEssential() {
         return purpose == Purpose.OPERATION || purpose == Purpose.MEMBER_CHANGE;
     }
 
-    /** Whether the call carries commands, which the application's code decodes and checks. */
+    /** Returns whether the call carries commands, which application code must decode and check. */
     public boolean isCommand() {
         return purpose == Purpose.COMMAND;
     }
@@ -263,13 +298,16 @@ public enum CallKind {
         return purpose == Purpose.MEMBER_CHANGE;
     }
 
-    /** Whether a client uses the call to reach a group's state machine or its sessions. */
+    /** Returns whether clients use the call to access a group's state machine or its sessions. */
     public boolean isClientAccessToState() {
         return role == Role.CLIENT
                 && (purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS || purpose == Purpose.CLEANUP);
     }
 
-    /** Whether a replica that is being moved sends the caller to another one, since it may stop before it knows the outcome. */
+    /**
+     * Returns whether a replica that is being moved redirects this call to another replica. The moving replica might
+     * stop before it learns the call's outcome.
+     */
     public boolean needsSettledReplica() {
         return purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS;
     }

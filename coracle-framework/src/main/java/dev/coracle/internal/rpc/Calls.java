@@ -15,7 +15,9 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Sends calls, reporting all errors through the future, and classifies those errors. */
+/**
+ * Static helpers that send single RPCs and classify their errors. All errors are reported through the returned future.
+ */
 public final class Calls {
     public interface Decoder<T> {
         T decode(byte[] reply) throws MalformedException;
@@ -27,9 +29,10 @@ public final class Calls {
     private Calls() {}
 
     /**
-     * Sends a request. An invalid address, which may come from another member, counts as unreachable.
+     * Sends a request. An invalid address, which may have come from another member, is reported as unreachable.
      *
-     * @param clusterId 0 for the default of {@code caller}: its own cluster on a member, none on a client
+     * @param clusterId the receiver's cluster ID, or 0 for the default of {@code caller}: its own cluster on a member,
+     *     and no cluster on a client
      */
     public static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, CallKind kind, byte[] request, Duration timeout) {
@@ -42,13 +45,13 @@ public final class Calls {
         }
     }
 
-    /** The outcome of a call to an address that the caller has rejected. */
+    /** Returns a future that has failed as unreachable, for an address that the transport rejected as invalid. */
     public static CompletableFuture<byte[]> invalidAddress(String address, IllegalArgumentException reason) {
         return CompletableFuture.failedFuture(
                 new CallException(CallException.Kind.UNREACHABLE, false, address + ": " + reason.getMessage()));
     }
 
-    /** Asks a member for the members and their leader. */
+    /** Asks a member for the cluster's members and current leader. */
     public static CompletableFuture<MemberList> members(
             Caller caller, long clusterId, String address, Duration timeout) {
         return send(caller, clusterId, address, CallKind.MEMBERS, new byte[0], timeout)
@@ -72,7 +75,7 @@ public final class Calls {
         };
     }
 
-    /** Removes the wrapper that dependent futures add to a failure. */
+    /** Unwraps the {@code CompletionException} that dependent futures put around a failure. */
     public static Throwable cause(Throwable error) {
         Throwable cause = error.getCause();
         return error instanceof CompletionException && cause != null ? cause : error;
@@ -86,7 +89,10 @@ public final class Calls {
         return error != null && cause(error) instanceof CallException call && call.kind() == kind;
     }
 
-    /** Whether the refusal of a well-formed call shows that the receiver's version does not know its kind. */
+    /**
+     * Returns whether the refusal message for a well-formed call shows that the receiver's version does not support
+     * this RPC type.
+     */
     public static boolean isUnknownKind(CallKind kind, String refusal) {
         return Refusal.UNREADABLE_CALL.isIn(refusal, kind.number());
     }
@@ -95,31 +101,37 @@ public final class Calls {
         return cause(error) instanceof CallException call && call.isOtherCluster();
     }
 
-    /** Classifies a failed call to the leader. Another cluster at its address only means that the leader moved. */
+    /**
+     * Converts the error of a call to the leader to a failure. If another cluster responds at the leader's address, the
+     * leader is assumed to have moved, so the failure is retryable.
+     */
     public static Failure leaderFailure(Throwable error, long leader) {
         return isOtherCluster(error)
                 ? new Failure(Failure.Kind.NO_LEADER, leader, text(error))
                 : failure(error, leader);
     }
 
-    /** Whether the call has never left, because no connection could be made. */
+    /** Returns whether the call was never sent because no connection could be established. */
     public static boolean foundNoConnection(Throwable error) {
         return cause(error) instanceof CallException call
                 && call.kind() == CallException.Kind.UNREACHABLE
                 && !call.mayHaveArrived();
     }
 
-    /** Whether the call failed because a certificate was rejected. */
+    /** Returns whether the call failed because a certificate was rejected. */
     public static boolean isUntrusted(Throwable error) {
         return is(CallException.Kind.UNTRUSTED, error);
     }
 
-    /** Whether the call failed because this process's libraries do not work together. No other call will succeed. */
+    /**
+     * Returns whether the call failed because this process has incompatible libraries. In that case no other call will
+     * succeed either.
+     */
     public static boolean isLinkageFailure(Throwable error) {
         return cause(error) instanceof CallException call && call.getCause() instanceof LinkageError;
     }
 
-    /** Of two failures, the one that says more about what to correct; {@code later} if neither does. */
+    /** Returns whichever of two errors is more useful for diagnosis, or {@code later} if they are equally useful. */
     static Throwable moreTelling(@Nullable Throwable earlier, Throwable later) {
         return earlier != null && rank(earlier) > rank(later) ? earlier : later;
     }
@@ -137,7 +149,8 @@ public final class Calls {
             case REFUSED, OVERLOADED -> call.isOtherCluster() ? 3 : 4;
             case UNKNOWN_METHOD -> 3;
             case DEADLINE -> 1;
-            // Unlike a member that is merely down, a broken connection may point to TLS on one side only.
+            // Rank a broken connection above a member that is merely down, because it may mean that only one side uses
+            // TLS.
             case UNREACHABLE -> DOWN.matcher(text(call)).find() ? 0 : 2;
         };
     }

@@ -1,10 +1,10 @@
 package dev.coracle.internal.rpc;
 
 /**
- * The id and name of a cluster.
+ * The ID and name of a cluster.
  *
- * @param id 0 if unknown
- * @param name empty if unknown
+ * @param id the cluster ID, or 0 if unknown
+ * @param name the cluster name, or empty if unknown
  */
 public record ClusterIdentity(long id, String name) {
     public static final ClusterIdentity UNKNOWN = new ClusterIdentity(0, "");

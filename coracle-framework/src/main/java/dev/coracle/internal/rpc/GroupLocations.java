@@ -8,21 +8,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The reply to {@link CallKind#LOCATE}: those of the requested groups that are in the host's catalogue.
+ * The response to {@link CallKind#LOCATE}, which lists the requested groups that the host found in its catalogue.
  *
- * @param complete whether the others certainly did not exist when the request arrived
+ * @param complete whether the groups that are not listed certainly did not exist when the request arrived
  */
 public record GroupLocations(List<Location> found, boolean complete) {
-    /** The most names in one request. */
+    /** The maximum number of group names in one request. */
     public static final int MAX_NAMES = 1024;
 
     private static final int MIN_LOCATION_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
 
     /**
-     * Where a group runs.
+     * The replicas and the leader of one group.
      *
-     * @param leaderHost the id of the host whose replica leads, or 0 if the replying host knows none
-     * @param shards the size of the set to which the group belongs, or 0 if it is no shard
+     * @param leaderHost the ID of the leader's host, or 0 if the responding host knows no leader
+     * @param shards the number of shards in the group's shard set, or 0 if the group is not a shard
      */
     public record Location(GroupRow row, long leaderHost, int shards) {}
 
@@ -52,7 +52,10 @@ public record GroupLocations(List<Location> found, boolean complete) {
         return out.toByteArray();
     }
 
-    /** Ignores bytes after each location and at the end, which later versions may add. */
+    /**
+     * Decodes a response. Extra bytes after each location and at the end are ignored, so that later versions can add
+     * fields.
+     */
     public static GroupLocations decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         boolean complete = in.bool("complete");

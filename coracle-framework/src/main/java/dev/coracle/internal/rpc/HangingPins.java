@@ -10,16 +10,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Finds a member that hangs while it pins its state. The same code would hang the others, so backups and verifications look
- * first: otherwise each repetition of such a call would cost one more member.
+ * Detects a member that hangs in application code while pinning its state for a snapshot. Backups and verifications run
+ * this check first, because the same code would hang on other members too, and each retry would disable one more
+ * member.
  */
 public final class HangingPins {
     private static final long MAX_PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
 
-    /** The patience is divided among so many pauses. */
+    /** The number of polling intervals into which the waiting time is divided. */
     private static final int PAUSES = 20;
 
-    /** A silent member delays the search by this long at most. */
+    /** The maximum timeout of one call, which limits the delay caused by an unresponsive member. */
     private static final long MAX_CALL_NANOS = Duration.ofMillis(700).toNanos();
 
     private final Caller caller;
@@ -28,7 +29,11 @@ public final class HangingPins {
     private final long pauseNanos;
     private final Duration callTimeout;
 
-    /** @param patienceNanos how long a pin may take before it counts as hanging */
+    /**
+     * Creates a detector for one cluster.
+     *
+     * @param patienceNanos how long a member may take to pin its state before it counts as hanging
+     */
     public HangingPins(Caller caller, long clusterId, ObjLongConsumer<Runnable> scheduler, long patienceNanos) {
         this.caller = caller;
         this.clusterId = clusterId;
@@ -37,13 +42,16 @@ public final class HangingPins {
         this.callTimeout = Duration.ofNanos(Math.min(4 * pauseNanos, MAX_CALL_NANOS));
     }
 
-    /** The advice for an operator whose call has found such a member. */
+    /** Returns an error message that tells the operator what to do about a hanging member. */
     public static String describe(Member member) {
         return Ids.nameOf(member.id()) + " hangs while it pins its state, and other members might do the same. See its"
                 + " log, and restart or stop it";
     }
 
-    /** Completes with such a member, or empty as soon as there is none. Members that do not answer do not count. */
+    /**
+     * Polls the members for one that hangs while pinning its state. The future completes with that member, or with an
+     * empty result as soon as no member is pinning. Unresponsive members are ignored.
+     */
     public CompletableFuture<Optional<Member>> find(List<Member> members) {
         CompletableFuture<Optional<Member>> found = new CompletableFuture<>();
         look(members, PAUSES, found);

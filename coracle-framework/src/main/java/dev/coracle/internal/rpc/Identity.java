@@ -26,7 +26,7 @@ public record Identity(long clusterId, long id, long incarnation) {
         return identity;
     }
 
-    /** Like {@link #read}, but allows trailing bytes. */
+    /** Reads an identity like {@link #read}, but allows trailing bytes. */
     public static Identity readFrom(ByteReader in) throws MalformedException {
         return new Identity(in.int64("clusterId"), in.int64("id"), in.int64("incarnation"));
     }

@@ -11,15 +11,17 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The reply to {@link CallKind#MEMBERS}.
+ * The response to {@link CallKind#MEMBERS}: the cluster's members, its leader, and the responding member's status.
  *
- * @param leader the leader's id, or {@link RawNode#NONE} if unknown
- * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, which do not send it
- * @param wrapsResults whether the member's result codec is {@code Codec.nullable}; older members do not send it
- * @param kind what the member runs; empty from older members, which send none of the following either
+ * @param leader the leader's ID, or {@link RawNode#NONE} if unknown
+ * @param cluster the cluster's ID and name, or {@link ClusterIdentity#UNKNOWN} from older members, which do not send
+ *     them
+ * @param wrapsResults whether the member's result codec is {@code Codec.nullable}; older members do not send this flag
+ * @param kind the kind of application that the member runs; empty from older members, which also omit the remaining
+ *     fields
  * @param term the member's term, or 0
  * @param slowQuery the {@link #fingerprint} of a query that keeps the member's state machine busy, or 0
- * @param pinning whether the member waits for the application to pin a state
+ * @param pinning whether the member is waiting for the application to pin its state
  */
 public record MemberList(
         long leader,
@@ -35,7 +37,7 @@ public record MemberList(
     /** The minimum size of an encoded member: id, role and address length. */
     private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
-    /** The leader's address, or empty if unknown. */
+    /** Returns the leader's address, or an empty string if unknown. */
     public String leaderAddress() {
         return members.stream()
                 .filter(member -> member.id() == leader)
@@ -48,12 +50,12 @@ public record MemberList(
         return cluster.id() == 0;
     }
 
-    /** Whether the member's version fills in {@link #slowQuery}. */
+    /** Returns whether the responding member's version is recent enough to report {@link #slowQuery}. */
     public boolean reportsQueries() {
         return !kind.isEmpty();
     }
 
-    /** Identifies an encoded query by its length and its CRC-32C. Never 0. */
+    /** Returns a fingerprint of an encoded query, made of its length and its CRC-32C. The fingerprint is never 0. */
     public static long fingerprint(byte[] query) {
         CRC32C checksum = new CRC32C();
         checksum.update(query);
@@ -72,7 +74,7 @@ public record MemberList(
                 .toByteArray();
     }
 
-    /** Ignores trailing bytes, which later versions may add. */
+    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
     static MemberList decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         long leader = in.int64("leader");

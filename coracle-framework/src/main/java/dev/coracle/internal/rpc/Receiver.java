@@ -8,8 +8,9 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
 
 /**
- * Names the member for which a call is meant, after the request's other fields. A stale name may lead the call to another member
- * of the same cluster. Released versions ignore the id, and 0 means any member.
+ * Writes and checks the ID of a call's intended receiver, which follows the other fields of the request. The check is
+ * needed because a stale host name can lead a call to a different member of the same cluster. Older releases ignore the
+ * ID, and 0 matches any member.
  */
 public final class Receiver {
     private Receiver() {}
@@ -18,7 +19,10 @@ public final class Receiver {
         return request.int64(id).toByteArray();
     }
 
-    /** Ends a call that is meant for another member like a broken connection, so that it may be tried again. */
+    /**
+     * Returns whether a call is addressed to this member. If not, the call is failed like a broken connection, so that
+     * the sender may retry it.
+     */
     public static boolean accepts(ByteReader rest, long ownId, CallHandler.Responder responder)
             throws MalformedException {
         long named = rest.hasMore() ? rest.int64("receiver") : RawNode.NONE;

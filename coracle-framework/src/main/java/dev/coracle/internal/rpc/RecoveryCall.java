@@ -10,11 +10,11 @@ import dev.coracle.raft.EntryId;
 import java.util.Optional;
 
 /**
- * The reply to {@link CallKind#RECOVER_GROUP}.
+ * The response to {@link CallKind#RECOVER_GROUP}. Hosts of release 4d560711 send only the plan.
  *
- * @param lastTerm that of the survivor's last entry
- * @param source that of its events, or 0. Hosts of release 4d560711 send none of these numbers
- * @param commit how far the survivor knows its log to be committed
+ * @param lastTerm the term of the surviving replica's last entry
+ * @param source the source ID of the surviving replica's events, or 0
+ * @param commit the commit index that the surviving replica knows
  */
 public record RecoveryCall(GroupRecovery plan, long lastTerm, long source, long commit) {
     public Optional<LastEvent> lastEvent() {
@@ -37,7 +37,7 @@ public record RecoveryCall(GroupRecovery plan, long lastTerm, long source, long 
                 .toByteArray();
     }
 
-    /** Ignores bytes at the end, which later versions may add. */
+    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
     public static RecoveryCall decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         GroupRecovery plan = new GroupRecovery(

@@ -9,11 +9,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls addresses in order until one succeeds. The next call starts when the previous one fails or has not replied
- * within a short delay. Earlier calls stay pending and can still win.
+ * Calls a list of addresses in order until one call succeeds. The next call starts when the previous one fails or has
+ * not responded within a short delay. Earlier calls stay pending, and the first success is used.
  */
 public final class StaggeredCalls<T> {
-    /** The delay between calls that are expected to reply immediately. */
+    /** The delay before the next address is tried, for calls that normally get an immediate response. */
     public static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final World.Worker worker;
@@ -22,7 +22,7 @@ public final class StaggeredCalls<T> {
     private final Function<String, CompletableFuture<T>> call;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
-    // Confined to the worker.
+    // The following fields are accessed only by the worker thread.
     private int started;
     private int failed;
     private @Nullable Throwable failure;
@@ -36,8 +36,9 @@ public final class StaggeredCalls<T> {
     }
 
     /**
-     * Returns the first success, or the most telling failure if all fail. Calls start, and the future completes, on
-     * the worker. Once the future is completed or cancelled, no further address is asked.
+     * Calls the addresses, and returns a future for the first successful result, or for the most informative error if
+     * all calls fail. Calls start, and the future completes, on the worker thread. No further address is called once
+     * the future is completed or canceled.
      */
     public static <T> CompletableFuture<T> first(
             World.Worker worker, List<String> addresses, long stepNanos, Function<String, CompletableFuture<T>> call) {
@@ -55,7 +56,7 @@ public final class StaggeredCalls<T> {
         }
         started++;
         worker.schedule(() -> start(position + 1), stepNanos);
-        // Composing turns the exception for an invalid address into a failure of that address.
+        // Use thenCompose, so that an exception for an invalid address fails only the call to that address.
         var unused = CompletableFuture.completedFuture(addresses.get(position))
                 .thenCompose(call)
                 .whenCompleteAsync(
