@@ -43,10 +43,6 @@
     <module>coracle-metrics</module>
     <module>coracle-spring-boot-starter</module>
     <module>coracle-commands</module>
-    <module>coracle-server</module>
-    <module>coracle-examples</module>
-    <module>coracle-benchmarks</module>
-    <module>coracle-cli</module>
     <module>coracle-bom</module>
   </modules>
 
@@ -416,6 +412,41 @@
         <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
+    </profile>
+
+    <!-- The command line and the programs that it contains. Built by default; only -Dlibraries leaves them out. -->
+    <profile>
+      <id>programs</id>
+      <activation><property><name>!libraries</name></property></activation>
+      <modules>
+        <module>coracle-server</module>
+        <module>coracle-examples</module>
+        <module>coracle-benchmarks</module>
+        <module>coracle-cli</module>
+      </modules>
+    </profile>
+
+    <!-- `mvn install -Dlibraries` installs the modules that applications depend on, with their sources and without running tests. -->
+    <profile>
+      <id>libraries</id>
+      <activation><property><name>libraries</name></property></activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>sources</id>
+                <goals><goal>jar-no-fork</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- `./coracle race`: the same load on other implementations, whose libraries nobody else needs. -->

@@ -10,10 +10,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "coracle",
         header = {
-            "Coracle is Raft for Java. It gives your processes shared locks, elections, maps",
-            "and counters, without a separate server. It also replicates your own service,",
-            "as entities in ordinary Java or as a state machine, with shards, timers and",
-            "events.",
+            "Coracle is a Java library that keeps your application's state consistent and",
+            "durable across several instances, without a database or a coordination server.",
             "",
         },
         description = {

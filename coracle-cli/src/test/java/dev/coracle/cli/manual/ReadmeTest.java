@@ -3,13 +3,9 @@ package dev.coracle.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The README's state machine runs, and its command installs all. {@code .ci/newcomer} follows its other steps. */
 class ReadmeTest {
-    private static final String INSTALL = "mvn .* install .* -am -pl (\\S+)";
+    private static final String INSTALL = "(?m)^    mvn install (.*)";
+    private static final String DEPENDENCY =
+            "<dependency>\\s*<groupId>dev.coracle</groupId>\\s*<artifactId>(.*?)</artifactId>";
 
     private final Page readme = Page.read("README.md");
 
@@ -53,32 +51,18 @@ class ReadmeTest {
 
     @Test
     void theInstallCommandCoversTheBom() {
-        Map<String, String> poms = new TreeMap<>();
-        Queue<String> wanted = new ArrayDeque<>();
-        String listed = matches(INSTALL, readme.text()).get(0);
-        for (String folder :
-                matches("<module>(.*)</module>", Page.read("pom.xml").text())) {
-            String pom = Page.read(folder + "/pom.xml").text();
-            String artifact =
-                    matches("(?m)^  <artifactId>(.*)</artifactId>", pom).get(0);
-            poms.put(artifact, pom);
-            if (List.of(listed.split(",")).contains(folder)) {
-                wanted.add(artifact);
-            }
-        }
-        assertThat(wanted).hasSameSizeAs(listed.split(",")).contains("coracle-bom");
-        String dependency = "<dependency>\\s*<groupId>dev.coracle</groupId>\\s*<artifactId>(.*?)</artifactId>";
-        // Maven does not build what a BOM only manages.
-        wanted.remove("coracle-bom");
+        assertThat(matches(INSTALL, readme.text())).containsExactly("-Dlibraries");
+        // With -Dlibraries, Maven builds only the modules that are listed outside the profiles.
+        String root = Page.read("pom.xml").text();
         Set<String> installed = new TreeSet<>();
-        for (String next = wanted.poll(); next != null; next = wanted.poll()) {
-            if (installed.add(next)) {
-                wanted.addAll(matches(dependency, poms.getOrDefault(next, "")));
-            }
+        Set<String> required = new TreeSet<>();
+        for (String folder : matches("<module>(.*)</module>", root.substring(0, root.indexOf("<profiles>")))) {
+            String pom = Page.read(folder + "/pom.xml").text();
+            installed.add(matches("(?m)^  <artifactId>(.*)</artifactId>", pom).get(0));
+            required.addAll(matches(DEPENDENCY, pom));
         }
-        assertThat(matches(dependency, poms.getOrDefault("coracle-bom", "")))
-                .isNotEmpty()
-                .isSubsetOf(installed);
+        assertThat(installed).contains("coracle-bom");
+        assertThat(required).isNotEmpty().isSubsetOf(installed);
     }
 
     private static List<String> matches(String regex, String text) {
