@@ -11,19 +11,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The guard around application code that cannot change the replicated state: queries, checks, codecs, formatters and
- * listeners. Anything it throws, even an {@link Error}, fails at most one request and does not stop the member. The
- * methods of the thrown object count as application code too.
+ * Safely calls application code that cannot change the replicated state: queries, checks, codecs, formatters and
+ * listeners. Anything that such code throws, even an {@link Error}, fails at most one request and does not stop the
+ * member. Methods of the thrown exception, such as {@code toString}, are treated as application code too.
  */
 public final class ApplicationCode {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Messages may quote a whole command, and must fit into the headers of a response. */
+    /**
+     * The maximum length of an exception's message. A message may quote a whole command, but must fit in the headers of
+     * a response.
+     */
     private static final int MAX_TEXT_CHARS = 800;
 
     private ApplicationCode() {}
 
-    /** Wraps a throwable from application code. The message describes it and is safe to use. */
+    /**
+     * Wraps a throwable from application code. This exception's message describes the throwable, and can be read
+     * without running application code.
+     */
     public static final class FailedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -85,7 +91,7 @@ public final class ApplicationCode {
         }
     }
 
-    /** The text of a formatter, or a note that it failed. */
+    /** Returns the output of an application's formatter, or an error note if the formatter throws. */
     public static String format(Supplier<String> formatter) {
         try {
             return call(Supplier::get, formatter);
@@ -94,7 +100,7 @@ public final class ApplicationCode {
         }
     }
 
-    /** The class and the message of a throwable; only the class if it cannot print itself. */
+    /** Returns the class and message of a throwable, or only the class name if its {@code toString} throws. */
     public static String describe(Throwable thrown) {
         return text(thrown, Throwable::toString);
     }

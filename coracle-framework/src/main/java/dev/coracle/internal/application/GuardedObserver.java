@@ -8,13 +8,16 @@ import java.util.function.Consumer;
 public final class GuardedObserver implements StorageObserver {
     private final StorageObserver target;
 
-    /** Only the first failure is logged, since an observer is called for every sync. */
+    /**
+     * Whether a failure has been logged. Only the first one is logged, because the observer is called for every disk
+     * sync.
+     */
     private final AtomicBoolean logged;
 
-    /** Whether the peers are whole hosts. */
+    /** Whether this observer belongs to a host's root group, in which each peer is a host. */
     private final boolean ofRootGroup;
 
-    /** Empty unless a hosted replica reports. */
+    /** The name of the hosted group that this observer belongs to, or empty. */
     private final String group;
 
     public GuardedObserver(StorageObserver target) {
@@ -28,12 +31,18 @@ public final class GuardedObserver implements StorageObserver {
         this.ofRootGroup = ofRootGroup;
     }
 
-    /** The same for a host's root group. */
+    /**
+     * Returns a variant of this observer for a host's root group, which also reports unresponsive peers as unresponsive
+     * hosts.
+     */
     public GuardedObserver forRootGroup() {
         return new GuardedObserver(target, logged, true, "");
     }
 
-    /** The same for a hosted replica. */
+    /**
+     * Returns a variant of this observer for a hosted replica, which also reports applied entries under the group's
+     * name.
+     */
     public GuardedObserver forGroup(String name) {
         return new GuardedObserver(target, logged, false, name);
     }

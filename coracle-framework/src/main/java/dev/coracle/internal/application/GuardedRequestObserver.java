@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the exceptions of a {@link RequestObserver} from the requests, and the calls of each trace in order. */
+/**
+ * Wraps the application's {@link RequestObserver} so that its exceptions do not affect requests. Also serializes the
+ * calls to each trace, and drops any that follow the trace's end.
+ */
 public final class GuardedRequestObserver implements RequestObserver {
     private final RequestObserver target;
     private final AtomicBoolean logged = new AtomicBoolean();

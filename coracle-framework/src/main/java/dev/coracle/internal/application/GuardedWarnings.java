@@ -5,7 +5,10 @@ import dev.coracle.WarningSource;
 import dev.coracle.internal.base.MemberLog;
 import java.util.List;
 
-/** A state machine's warnings and usage. What it throws becomes a warning, and stops nothing. */
+/**
+ * Wraps a state machine's reports of warnings and resource usage. An exception from the state machine is reported as a
+ * warning or logged, and does not stop the member.
+ */
 public record GuardedWarnings(WarningSource source, MemberLog log) implements WarningSource {
     @Override
     public List<String> warnings() {

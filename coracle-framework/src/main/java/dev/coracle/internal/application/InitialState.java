@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of a machine before any member changed it. A member without a snapshot replays its whole log, so a reused
- * machine must be reset to this state. Holds no reference to the machine, which is a weak key.
+ * The saved state of a state machine from before any member changed it. A member without a snapshot replays its whole
+ * log, so a reused state machine instance must first be reset to this state. This object must not reference the state
+ * machine, which is its weak key in a map.
  */
 final class InitialState {
-    /** Larger states are not saved. */
+    /** The maximum size of an initial state that is saved. */
     static final int MAX_BYTES = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -45,35 +46,42 @@ final class InitialState {
         }
     }
 
-    /** The number of members using the machine. Not guarded by the lock, which is held while application code runs. */
+    /**
+     * The number of members that use the state machine. Atomic rather than guarded by the lock, because the lock is
+     * held while application code runs.
+     */
     private final AtomicInteger users = new AtomicInteger();
 
-    /** Always true once the machine has {@link #changed}. */
+    /** Whether saving the state has been attempted. Always true if {@link #changed} is true. */
     private boolean saveAttempted;
 
-    /** Null if the state was too large or could not be written. */
+    /** The serialized initial state, or null if it was too large or could not be written. */
     private byte @Nullable [] state;
 
     private boolean changed;
 
     /**
-     * For each member that closed while the machine hung, whether its threads are still there. They may change the machine,
-     * and hold the lock.
+     * One check for each member that was closed while the state machine hung, which tells whether that member's threads
+     * are still alive. Those threads may still change the state machine and hold the lock.
      */
     private final List<BooleanSupplier> abandoned = new CopyOnWriteArrayList<>();
 
     /**
-     * Lets a member use the machine, and resets it if an earlier member changed it.
+     * Registers a member as a user of the state machine, and resets the state machine if an earlier member changed it.
      *
      * @param hasSnapshot whether the member starts by restoring a snapshot, which makes the reset unnecessary
-     * @throws StartException if a required reset fails, or a thread of a closed member still hangs in the machine
+     * @throws StartException if a required reset fails, or if a thread of a closed member still hangs in the state
+     *     machine
      */
     void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         requireNotAbandoned();
         use(machine, hasSnapshot);
     }
 
-    /** Like {@link #begin}, for a machine that needs no reset and cannot be shared. */
+    /**
+     * Registers a member as the only user of a state machine that needs no reset and cannot be shared. Compare
+     * {@link #begin}.
+     */
     void beginAlone() throws StartException {
         requireNotAbandoned();
         if (!users.compareAndSet(0, 1)) {
@@ -90,7 +98,7 @@ final class InitialState {
 
     private synchronized void use(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         if (users.get() > 0) {
-            // Only a stateless machine can be shared.
+            // Warn rather than fail, because sharing is safe if the state machine is stateless.
             LOG.warn(
                     "state machine: another member of this process uses {}, too; each member needs one of its own",
                     machine.getClass().getName());
@@ -126,7 +134,10 @@ final class InitialState {
                 cause);
     }
 
-    /** Saves the machine's state on the first call. Applier thread only. */
+    /**
+     * Saves the state machine's state on the first call, and does nothing afterwards. Must be called on the applier
+     * thread.
+     */
     synchronized void save(StateMachine<?, ?> machine) {
         if (saveAttempted) {
             return;
@@ -137,20 +148,27 @@ final class InitialState {
             pinned.writeTo(bytes);
             state = bytes.toByteArray();
         } catch (Exception | Error e) {
-            // The application did not ask for this snapshot, and most never start a machine twice.
+            // Log only at debug level: the application did not ask for this snapshot, and most never reuse a state
+            // machine.
             LOG.debug("state machine: its initial state could not be saved", e);
         } finally {
             Thread.interrupted();
         }
     }
 
-    /** Called on the applier before a member changes the machine for the first time. */
+    /**
+     * Saves the initial state and marks the state machine as changed. Called on the applier thread before a member's
+     * first change.
+     */
     synchronized void beforeChange(StateMachine<?, ?> machine) {
         save(machine);
         changed = true;
     }
 
-    /** Refuses starts while {@code stillHangs}, which must not keep the machine reachable. Called before {@link #end}. */
+    /**
+     * Prevents other members from using the state machine while {@code stillHangs} returns true. The supplier must not
+     * reference the state machine. Called before {@link #end}.
+     */
     void abandon(BooleanSupplier stillHangs) {
         abandoned.add(stillHangs);
     }

@@ -7,11 +7,14 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link InitialState} of each state machine in this process. Machines are referenced weakly. */
+/**
+ * The process-wide registry of the {@link InitialState} of each state machine instance. State machines are referenced
+ * weakly.
+ */
 final class InitialStates {
     private static final InitialStates INSTANCE = new InitialStates();
 
-    /** A weak key that compares machines by identity. */
+    /** A weak key that compares state machines by identity. */
     private static final class Key extends WeakReference<Object> {
         private final int hash;
 
@@ -26,7 +29,7 @@ final class InitialStates {
         }
 
         @Override
-        @SuppressWarnings("ReferenceEquality") // Equal machines are still distinct.
+        @SuppressWarnings("ReferenceEquality") // Instances that are equal must still have separate entries.
         public boolean equals(@Nullable Object other) {
             return this == other || (other instanceof Key that && get() != null && get() == that.get());
         }

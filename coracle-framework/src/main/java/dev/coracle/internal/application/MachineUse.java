@@ -15,22 +15,35 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One member's use of a state machine. Delegates all calls, and saves the initial state before the first change. */
+/**
+ * Wraps a state machine for use by one member. Delegates all calls, and saves the initial state before the first
+ * change, so that the instance can be reset if another member uses it later.
+ */
 public final class MachineUse<C, R extends @Nullable Object> implements StateMachine<C, R> {
     private final StateMachine<C, R> machine;
     private final StateMachine<C, R> delegate;
     private final InitialState initial;
 
-    /** Whether opening resets the machine, so that no initial state is needed. */
+    /**
+     * Whether the state machine is disk-based. Opening such a state machine resets it, so no initial state needs to be
+     * saved.
+     */
     private final boolean onDisk;
 
-    /** This member's threads that have called the machine. Weak, because a thread that has ended may refer to it. */
+    /**
+     * This member's threads that have called the state machine. Held weakly, because a terminated thread may still
+     * reference the state machine.
+     */
     private final Set<Thread> callers = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    /** Whether this member has changed the machine. Applier thread only. */
+    /** Whether this member has changed the state machine. Accessed only by the applier thread. */
     private boolean changed;
 
-    /** @param delegate the machine, or an observer that wraps it */
+    /**
+     * Creates the wrapper for one member.
+     *
+     * @param delegate the object that receives the calls: the state machine itself, or an observer that wraps it
+     */
     public MachineUse(StateMachine<C, R> machine, StateMachine<C, R> delegate) {
         this.machine = machine;
         this.delegate = delegate;
@@ -38,7 +51,7 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
         this.onDisk = machine instanceof DiskStateMachine || delegate instanceof DiskStateMachine;
     }
 
-    /** Acquires the machine before the applier runs; see {@link InitialState#begin}. */
+    /** Acquires the state machine for this member before the applier starts. See {@link InitialState#begin}. */
     public void begin(boolean hasSnapshot) throws StartException {
         if (onDisk) {
             initial.beginAlone();
@@ -47,7 +60,7 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
         }
     }
 
-    /** Saves the initial state now instead of at the first command. Applier thread only. */
+    /** Saves the initial state now instead of at the first command. Must be called on the applier thread. */
     public void saveInitialState() {
         callers.add(Thread.currentThread());
         if (!onDisk) {
@@ -56,17 +69,17 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     }
 
     /**
-     * Keeps other members from the machine, in which a thread hangs, until this member's threads have ended and the machine
-     * has released its files.
+     * Marks the state machine as hung. Other members cannot use it until this member's threads have ended and the state
+     * machine has released its files.
      */
     public void abandon(CompletableFuture<?> filesReleased) {
-        // The condition must not capture this object, which refers to the machine.
+        // Copy the field so that the lambda does not capture this object, which references the state machine.
         Set<Thread> threads = callers;
         initial.abandon(
                 () -> !filesReleased.isDone() || List.copyOf(threads).stream().anyMatch(Thread::isAlive));
     }
 
-    /** Releases the machine after {@link #begin}. */
+    /** Releases the state machine that {@link #begin} acquired. */
     public void end() {
         initial.end();
     }
@@ -85,7 +98,7 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
 
     @Override
     public PinnedState snapshot() {
-        // Saving pins a state too, so it must not happen while this one is open.
+        // Save the initial state first. Saving takes a snapshot too, which must not overlap with the one taken here.
         saveInitialState();
         PinnedState pinned = Objects.requireNonNull(delegate.snapshot(), "snapshot() returned null");
         return new PinnedState() {

@@ -3,11 +3,11 @@ package dev.coracle.internal.base;
 import dev.coracle.codec.Dialect;
 
 /**
- * Who a member is in its group. Constant while it runs.
+ * The identity of a member within its group, which does not change while the member runs.
  *
- * @param kind what the group runs; see {@link Kinds}
- * @param id the member's id
- * @param incarnation identifies the member's data directory
+ * @param kind the kind of application that the group runs; see {@link Kinds}
+ * @param id the member's ID
+ * @param incarnation the ID of the member's data directory
  */
 public record GroupIdentity(
         Dialect dialect, long clusterId, String clusterName, String kind, long id, long incarnation) {}

@@ -6,7 +6,10 @@ import dev.coracle.node.transport.HostPort;
 public final class HostAndPort {
     private HostAndPort() {}
 
-    /** Validates an address. The error names the field. */
+    /**
+     * Validates a {@code host:port} address, and throws an {@code IllegalArgumentException} that names {@code field} if
+     * it is invalid.
+     */
     public static void require(String field, String address, int minPort) {
         if (HostPort.parse(address, field + ":").port() < minPort) {
             throw new IllegalArgumentException(
@@ -14,7 +17,7 @@ public final class HostAndPort {
         }
     }
 
-    /** Whether the host is a wildcard such as {@code 0.0.0.0}. */
+    /** Returns whether the address's host is a wildcard such as {@code 0.0.0.0}. */
     public static boolean isWildcard(String address) {
         return HostPort.parse(address, "address").isWildcard();
     }

@@ -7,29 +7,29 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Member ids, which are unsigned. */
+/** Helpers for formatting and sorting member IDs, which are unsigned 64-bit numbers. */
 public final class Ids {
 
     private Ids() {}
 
-    /** A member's name in errors and logs. */
+    /** Returns a member's name for error messages and logs, such as "node 3". */
     public static String nameOf(long id) {
         return "node " + Long.toUnsignedString(id);
     }
 
-    /** An empty map sorted by unsigned id. */
+    /** Returns a new, empty map that is sorted by unsigned ID. */
     public static <T> SortedMap<Long, T> byId() {
         return new TreeMap<>(Long::compareUnsigned);
     }
 
-    /** A new set of the ids, in unsigned order. */
+    /** Returns a new set of the given IDs, in unsigned order. */
     public static SortedSet<Long> sorted(Collection<Long> ids) {
         SortedSet<Long> sorted = new TreeSet<>(Long::compareUnsigned);
         sorted.addAll(ids);
         return sorted;
     }
 
-    /** The ids of all voters and learners, including both sides of a joint configuration. */
+    /** Returns the IDs of all voters and learners, including both sides of a joint configuration. */
     public static SortedSet<Long> allOf(ConfState configuration) {
         SortedSet<Long> ids = sorted(configuration.voters());
         ids.addAll(configuration.votersOutgoing());

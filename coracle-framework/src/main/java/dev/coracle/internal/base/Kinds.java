@@ -2,18 +2,21 @@ package dev.coracle.internal.base;
 
 import dev.coracle.node.text.Phrase;
 
-/** Compares and describes the kinds of clusters, in the text form that {@code ClusterKind} has in files and messages. */
+/**
+ * Compares and describes cluster kinds, which say whether a cluster runs a store, an application or hosts. Works on the
+ * string form that {@code ClusterKind} has in files and messages.
+ */
 public final class Kinds {
-    /** The kind of older versions and of operators' tools. It matches every kind. */
+    /** The empty kind, which older versions and operator tools use. It matches every kind. */
     public static final String NONE = "";
 
     public static final String STORE = "store";
     public static final String APPLICATION = "application";
 
-    /** The kind of the root group of hosts. Their other groups have the kinds of their types. */
+    /** The kind of the root group in a cluster of hosts. Every other hosted group has the kind of its group type. */
     public static final String HOST = "host";
 
-    /** Precedes the name of an application. */
+    /** The prefix of a named application's kind, which is followed by the application's name. */
     public static final String NAMED = APPLICATION + ":";
 
     private static final int MAX_SHOWN_CHARS = 200;
@@ -24,7 +27,10 @@ public final class Kinds {
         return one.equals(other) || includes(one, other) || includes(other, one);
     }
 
-    /** Like {@link #match}, but an older member without a kind is never a host. */
+    /**
+     * Returns whether members of these two kinds may be in one cluster. Unlike in {@link #match}, the empty kind of an
+     * older member does not match a host.
+     */
     public static boolean mayShareCluster(String one, String other) {
         return match(one, other) && one.equals(HOST) == other.equals(HOST);
     }
@@ -33,12 +39,15 @@ public final class Kinds {
         return general.isEmpty() || (general.equals(APPLICATION) && specific.startsWith(NAMED));
     }
 
-    /** Of two kinds that match, the one that says more. */
+    /** Returns the more specific of two matching kinds. */
     public static String moreSpecific(String one, String other) {
         return includes(one, other) ? other : one;
     }
 
-    /** The kind as a part of a sentence. It may come from the network, or from a later version. */
+    /**
+     * Returns a description of a kind for use in error messages, such as "a store". Accepts untrusted input, and kinds
+     * from later versions.
+     */
     public static String describe(String kind) {
         if (kind.equals(STORE)) {
             return "a store";

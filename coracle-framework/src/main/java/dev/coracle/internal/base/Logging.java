@@ -2,7 +2,10 @@ package dev.coracle.internal.base;
 
 /** The logger name shared by all framework classes. */
 public final class Logging {
-    /** Applications configure this name, so it must not follow the names of internal classes. */
+    /**
+     * The logger name. Applications configure logging by this name, so it must not change when internal classes are
+     * renamed.
+     */
     public static final String NAME = "dev.coracle.Raft";
 
     private Logging() {}

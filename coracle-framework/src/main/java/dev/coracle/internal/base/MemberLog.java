@@ -5,9 +5,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the events of a member. A host has hundreds of replicas, so it logs their ordinary events at level debug.
+ * Logs a member's events. Routine events of hosted replicas are logged at debug level, because a host has hundreds of
+ * replicas.
  *
- * @param group the name of a hosted replica's group; otherwise empty
+ * @param group the name of a hosted replica's group, or empty for a standalone member
  */
 public record MemberLog(String group) {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -20,7 +21,10 @@ public record MemberLog(String group) {
         }
     }
 
-    /** Logs a delay that the member's status shows too. One slow host causes it in all groups at once. */
+    /**
+     * Logs a delay that the member's status also reports. A hosted replica logs it at debug level, because one slow
+     * host delays all groups simultaneously.
+     */
     public void delay(String text) {
         if (group.isEmpty()) {
             LOG.warn("{}", text);
@@ -37,7 +41,7 @@ public record MemberLog(String group) {
         LOG.error(named(format), arguments);
     }
 
-    /** Puts the group's name, if there is one, in front of a line. */
+    /** Returns a log message prefixed with the group's name, if there is one. */
     public String named(String line) {
         return group.isEmpty() ? line : "group \"" + group + "\": " + line;
     }

@@ -5,34 +5,47 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The refusals on which a process acts. Released versions tell them apart by their words, in both directions, so those words are
- * their form on the wire. They are written and recognised only here, and never change. The rest of a text may.
+ * The refusals that a process recognizes by their message and reacts to. Released versions match on these exact
+ * phrases, so the phrases are part of the wire format and must never change. They are written and recognized only here.
+ * The rest of a message may change.
  */
 public enum Refusal {
-    /** The receiver cannot read a call. If that is well-formed, its version does not know the kind. */
+    /**
+     * The receiver cannot decode a call. If the call is well-formed, this means that the receiver's version does not
+     * support the RPC type.
+     */
     UNREADABLE_CALL("request of kind %s: "),
 
-    /** With certificate roles, a released member takes a kind of call that it does not know for one between members. */
+    /**
+     * The caller's certificate lacks the member role. An older release also responds with this to an unknown RPC type,
+     * which it assumes to be for members only.
+     */
     NOT_A_MEMBERS_CERTIFICATE("the certificate is not that of a member"),
 
-    /** The cluster does not know the sender. Released members expect these words at the end. */
+    /** The sender is not a member of the cluster. Released members expect this phrase at the end of the message. */
     NO_MEMBER("%s is no member"),
 
-    /** A learner is not promoted before other members have answered. */
+    /** A learner's promotion is delayed until other, lagging members respond. */
     WAITS_FOR_OTHERS("no voter is added meanwhile"),
 
-    /** A joiner does not take the address of a host that groups cannot do without. */
+    /** A joining host may not take over the address of a host without which some groups would lose their majority. */
     FORMER_HOST_NEEDED("without it these groups would lose their majority"),
 
-    /** A leader of release 86047c16 takes every level above 3 for a machine on disk, and blames each member for its own. */
+    /**
+     * A leader of release 86047c16 refuses a member because of where the state machine is stored. That release assumes
+     * that every format level above 3 means a disk-based state machine.
+     */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 
     MACHINE_ON_DISK("(a DiskStateMachine)"),
 
-    /** The receiver's cluster is of another kind than the caller expects. */
+    /** The receiver's cluster is of a different kind than the caller expects. */
     OTHER_KIND("the cluster at this address runs %s"),
 
-    /** A query has thrown, hung or ended its member. The store's clients expect these words at the beginning. */
+    /**
+     * A query has thrown an exception, or has hung or crashed its member. The store's clients expect this phrase at the
+     * start of the message.
+     */
     HARMFUL_QUERY("the query ");
 
     private static final Pattern CLUSTER_ID = Pattern.compile("cluster: it is (\\d+) here");
@@ -49,7 +62,7 @@ public enum Refusal {
         return template;
     }
 
-    /** The words for a refusal that names its subject. */
+    /** Returns this refusal's phrase with the given subject filled in. */
     public String words(Object subject) {
         return template.replace("%s", subject.toString());
     }
@@ -66,13 +79,19 @@ public enum Refusal {
         return text.endsWith(words(subject));
     }
 
-    /** The id of its cluster, which an older member reveals only when it refuses a call for another one. */
+    /**
+     * Extracts the cluster ID from a refusal message. An older member reveals its cluster ID only when it refuses a
+     * call meant for another cluster.
+     */
     public static OptionalLong clusterIdIn(String text) {
         Matcher id = CLUSTER_ID.matcher(text);
         return id.find() ? OptionalLong.of(Long.parseUnsignedLong(id.group(1))) : OptionalLong.empty();
     }
 
-    /** The same for the name, in the refusal of a joiner; empty if the text has none. */
+    /**
+     * Extracts the cluster name from the message with which a join request was refused. Returns an empty string if the
+     * message has no name.
+     */
     public static String clusterNameIn(String text) {
         Matcher name = CLUSTER_NAME.matcher(text);
         return name.find() ? name.group(1) : "";

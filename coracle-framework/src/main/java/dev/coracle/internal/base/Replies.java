@@ -6,32 +6,32 @@ import dev.coracle.raft.RawNode;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Builds replies from functions. */
+/** Factory methods for {@code Reply} callbacks and failures. */
 public final class Replies {
 
     private Replies() {}
 
-    /** A failure that names no leader. */
+    /** Returns a failure that names no leader. */
     public static Failure failure(Failure.Kind kind, String text) {
         return new Failure(kind, RawNode.NONE, text);
     }
 
-    /** A failure for a request that had no effect and should not be retried. */
+    /** Returns a failure for a request that had no effect and should not be retried. */
     public static Failure refused(String text) {
         return failure(Failure.Kind.REFUSED_CONFIG, text);
     }
 
-    /** A reply that passes a result to {@code next} and a failure to {@code outer}. */
+    /** Returns a callback that passes a result to {@code next} and a failure to {@code outer}. */
     public static <T extends @Nullable Object> Reply<T> onDone(Reply<?> outer, Consumer<? super T> next) {
         return Replies.<T>of(next, outer::failed);
     }
 
-    /** A reply that passes the outcome to {@code outer} without the result. */
+    /** Returns a callback that discards the result and reports only success or failure to {@code outer}. */
     public static <T extends @Nullable Object> Reply<T> withoutResult(Reply<Done> outer) {
         return Replies.<T>onDone(outer, result -> outer.done(Done.DONE));
     }
 
-    /** A reply made of two functions. */
+    /** Returns a callback that passes a result to {@code next} and a failure to {@code onFailure}. */
     public static <T extends @Nullable Object> Reply<T> of(Consumer<? super T> next, Consumer<Failure> onFailure) {
         return new Reply<>() {
             @Override
@@ -46,7 +46,7 @@ public final class Replies {
         };
     }
 
-    /** A reply for a request whose outcome does not matter. */
+    /** Returns a callback that ignores the outcome. */
     public static <T extends @Nullable Object> Reply<T> ignored() {
         return Replies.<T>of(result -> {}, failure -> {});
     }

@@ -1,5 +1,5 @@
 /**
- * Small helpers for ids, addresses, replies and logging.
+ * Small helpers for member IDs, addresses, reply callbacks and logging.
  *
  * <p>May use the API's values and interfaces, and no other internal package. Internal: not covered by the API's
  * compatibility promise.

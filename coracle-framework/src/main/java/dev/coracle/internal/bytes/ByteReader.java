@@ -14,7 +14,7 @@ import java.util.Map;
 
 /** Reads and validates untrusted bytes in the encoding of {@link ByteWriter}. */
 public final class ByteReader {
-    /** Invalid input. The message names the field and the violated rule. */
+    /** Signals invalid input. The message names the field and the violated rule. */
     public static final class MalformedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -87,7 +87,7 @@ public final class ByteReader {
         }
     }
 
-    /** Reads a count and that many ids. */
+    /** Reads a count followed by that many 64-bit IDs. */
     public List<Long> ids(String field) throws MalformedException {
         List<Long> ids = new ArrayList<>();
         for (int i = count(field, Long.BYTES); i > 0; i--) {
@@ -96,7 +96,7 @@ public final class ByteReader {
         return List.copyOf(ids);
     }
 
-    /** Checks that nothing is left. */
+    /** Checks that the whole input has been consumed. */
     public void end(String field) throws MalformedException {
         if (hasMore()) {
             throw new MalformedException(field, remaining() + " bytes follow its end");
@@ -118,7 +118,7 @@ public final class ByteReader {
         return Arrays.copyOfRange(in, position - length, position);
     }
 
-    /** Moves past a field, and returns where it begins. */
+    /** Advances past a field of the given length, and returns the field's offset. */
     private int advance(String field, int length) throws MalformedException {
         if (length > remaining()) {
             throw new MalformedException(field, "unexpected end of input");
@@ -132,7 +132,7 @@ public final class ByteReader {
         T read(ByteReader in) throws MalformedException;
     }
 
-    /** Reads a count, and as many elements. */
+    /** Reads a count followed by that many elements. */
     public <T> List<T> list(String field, Element<T> element) throws MalformedException {
         List<T> elements = new ArrayList<>();
         for (int left = count(field, 1); left > 0; left--) {

@@ -16,7 +16,7 @@ public final class ByteWriter {
     private byte[] buffer = new byte[16];
     private int length;
 
-    /** The bytes of a number alone. */
+    /** Returns the eight big-endian bytes of a number. */
     public static byte[] bytesOf(long value) {
         byte[] bytes = new byte[Long.BYTES];
         LONGS.set(bytes, 0, value);
@@ -60,14 +60,17 @@ public final class ByteWriter {
         return bytes(value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Writes a count and that many ids. */
+    /** Writes the number of IDs, followed by the IDs. */
     public ByteWriter ids(Collection<Long> ids) {
         int32(ids.size());
         ids.forEach(this::int64);
         return this;
     }
 
-    /** The bytes so far. A full buffer needs no copy, since any further write replaces it. */
+    /**
+     * Returns the bytes written so far. An exactly full buffer is returned without copying, which is safe because any
+     * further write replaces the buffer.
+     */
     public byte[] toByteArray() {
         return length == buffer.length ? buffer : Arrays.copyOf(buffer, length);
     }
@@ -78,7 +81,7 @@ public final class ByteWriter {
         }
     }
 
-    /** Writes a count, and the elements. */
+    /** Writes the number of elements, followed by the elements. */
     public <T> ByteWriter list(Collection<T> elements, BiConsumer<T, ByteWriter> writer) {
         int32(elements.size());
         elements.forEach(element -> writer.accept(element, this));

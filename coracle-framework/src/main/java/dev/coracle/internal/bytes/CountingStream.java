@@ -4,7 +4,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Reports the bytes that are read from a stream. */
+/** An input stream that reports the number of bytes read to a listener. */
 public final class CountingStream extends FilterInputStream {
     /** Called after each read. */
     public interface Listener {

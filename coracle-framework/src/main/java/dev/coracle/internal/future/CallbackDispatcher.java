@@ -16,15 +16,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the callbacks of promises whose outcome a node thread has published. One task on the world's executor drains all
- * pending promises. Node threads never call the application's executor, so it may block, reject, or run a callback
- * inline.
+ * Runs the application's callbacks on promises that a node thread has completed. A single task on an internal executor
+ * processes all pending promises as a batch. Node threads never call the application's executor, so that executor is
+ * free to block, reject tasks, or run them inline.
  *
- * <p>A callback may wait for another promise of the same batch. So a further thread takes over the rest: at once, or
- * within a {@link Burst} when the batch has taken more than a moment.
+ * <p>A callback may wait for another promise of the same batch. To prevent a deadlock, a second thread takes over the
+ * rest of the batch. It starts immediately or, within a {@link Burst}, after a short delay.
  */
 public final class CallbackDispatcher implements Executor {
-    /** A smaller batch saves fewer wake-ups as a {@link Burst} than the timer of that costs. */
+    /**
+     * The minimum batch size for running callbacks in a {@link Burst}. For smaller batches, the burst's timer costs
+     * more wake-ups than it saves.
+     */
     private static final int LARGE_BATCH = 32;
 
     private static final ThreadLocal<Boolean> WITHOUT_WAITS = ThreadLocal.withInitial(() -> false);
@@ -35,37 +38,50 @@ public final class CallbackDispatcher implements Executor {
     private final Runnable drain = this::drain;
     private final Burst.Flush startDrain = this::startDrain;
 
-    /** The top of the linked stack of pending promises; null once a task has drained it. */
+    /** The top of the linked stack of pending promises, or null if the stack is empty. */
     private final AtomicReference<@Nullable Promise<?>> newest = new AtomicReference<>();
 
-    /** Whether promises may be pending without a task because no thread could start. The next {@link #add} retries. */
+    /**
+     * Whether promises may be pending with no task to process them, because no thread could be started. The next
+     * {@link #add} tries again to start one.
+     */
     private volatile boolean stranded;
 
     private volatile BooleanSupplier insideApply = () -> false;
 
-    /** @param application runs the callbacks; null for the world's executor */
+    /**
+     * Creates a dispatcher.
+     *
+     * @param application the application's executor for callbacks, or null to use the internal executor
+     */
     public CallbackDispatcher(World.Threads threads, @Nullable Executor application) {
         this.threads = threads;
         this.worldExecutor = threads.dependents();
         this.application = application;
     }
 
-    /** A promise for which the member's own {@code apply} must not wait, because its request may need the applier. */
+    /**
+     * Creates a promise for a request that may need the applier thread. Waiting for the promise inside the member's
+     * {@code apply} throws an exception, because the wait could deadlock.
+     */
     public <T extends @Nullable Object> Promise<T> newPromise() {
         return new Promise<>(this, true);
     }
 
-    /** A promise that may be awaited anywhere, for a request that never needs the applier. */
+    /** Creates a promise for a request that never needs the applier thread. Any thread may wait for this promise. */
     public <T extends @Nullable Object> Promise<T> newUnguardedPromise() {
         return new Promise<>(this, false);
     }
 
-    /** Sets how to recognize a thread that is inside the member's {@code apply}. */
+    /** Sets the check that tells whether the current thread is inside the member's {@code apply}. */
     public void forbidWaitsWhen(BooleanSupplier isInsideApply) {
         insideApply = isInsideApply;
     }
 
-    /** Runs code that must not wait for a request of any member or client of this process, since that may lead back to its own group. */
+    /**
+     * Runs code while forbidding it to wait for a request of any member or client in this process. Such a request might
+     * depend on the code's own group, and would then deadlock.
+     */
     public static <T> T withoutWaits(Supplier<T> code) {
         WITHOUT_WAITS.set(true);
         try {
@@ -79,7 +95,10 @@ public final class CallbackDispatcher implements Executor {
         return WITHOUT_WAITS.get() || insideApply.getAsBoolean();
     }
 
-    /** Fails a wait for something that needs the applier, if the applier is the one that waits. */
+    /**
+     * Throws {@code IllegalStateException} if the current thread is running a command or query, where waiting for a
+     * request would deadlock.
+     */
     void refuseInsideApply() {
         if (WITHOUT_WAITS.get()) {
             throw new IllegalStateException(
@@ -92,13 +111,16 @@ public final class CallbackDispatcher implements Executor {
         }
     }
 
-    /** Announces that a thread of the application is about to wait. */
+    /**
+     * Called before an application thread blocks on a future. Flushes the thread's deferred work, and notifies the
+     * thread scheduler.
+     */
     void beforeWait(CompletableFuture<?> future) {
         Burst.flushNow();
         threads.beforeWait(future);
     }
 
-    /** Queues a promise to be settled on another thread. Called at most once per promise. */
+    /** Queues a promise so that its callbacks run on another thread. Called at most once per promise. */
     void add(Promise<?> promise) {
         Promise<?> previous;
         do {
@@ -117,14 +139,14 @@ public final class CallbackDispatcher implements Executor {
         }
     }
 
-    /** Schedules settling a promise that may already be queued. */
+    /** Runs a promise's callbacks on another thread. The promise may already be queued. */
     void settle(Promise<?> promise) {
         if (!start(() -> deliver(promise))) {
             deliver(promise);
         }
     }
 
-    /** Runs an asynchronous stage that names no executor. */
+    /** Runs an asynchronous stage for which the application has specified no executor. */
     @Override
     public void execute(Runnable stage) {
         if (!start(() -> runCallback(stage))) {
@@ -132,7 +154,7 @@ public final class CallbackDispatcher implements Executor {
         }
     }
 
-    /** Hands a task to another thread; false if there is none. */
+    /** Runs a task on another thread. Returns false if no thread can be started. */
     private boolean start(Runnable task) {
         try {
             worldExecutor.execute(task);
@@ -147,7 +169,8 @@ public final class CallbackDispatcher implements Executor {
     }
 
     private void drain() {
-        // Before anything that may run out of memory: while the stack is not empty, nobody starts another task.
+        // Empty the stack before allocating anything. No new task starts while the stack is non-empty, so an
+        // OutOfMemoryError would stall all callbacks.
         Promise<?> promise = newest.getAndSet(null);
         List<Promise<?>> batch = new ArrayList<>();
         while (promise != null) {

@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** A stage derived from a {@link Promise}. It can be awaited in a simulation. */
+/**
+ * A dependent stage of a {@link Promise}. Blocking on it works in a simulation, and is refused inside {@code apply} if
+ * it would deadlock.
+ */
 final class DerivedFuture<T extends @Nullable Object> extends DispatchedFuture<T> {
     DerivedFuture(CallbackDispatcher dispatcher, @Nullable CompletableFuture<Boolean> need) {
         super(dispatcher, need);
@@ -43,8 +46,9 @@ final class DerivedFuture<T extends @Nullable Object> extends DispatchedFuture<T
     }
 
     /**
-     * Announces a wait. Inside {@code apply}, returns what to wait for first: it is done when this stage is done or turns
-     * out to need the applier. Null if the thread may simply wait.
+     * Prepares the current thread to wait for this stage. Returns null if the thread may simply wait. Inside
+     * {@code apply}, returns a future to wait for first, which completes when this stage completes or turns out to
+     * depend on the applier thread.
      */
     private @Nullable CompletableFuture<?> beginWait() {
         if (isDone()) {

@@ -10,21 +10,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future of a member or client. It avoids the common pool, and knows whether it needs the member's applier, in which
- * case {@code apply} must not wait for it.
+ * The base class of the futures that members and clients return. It avoids the common fork-join pool, and tracks
+ * whether its completion depends on the member's applier thread, in which case {@code apply} must not wait for it.
  *
- * <p>A stage inherits that need from the unfinished future that it is derived from. The overrides below add the need of
- * a second future, for all methods whose stage may have to wait for one.
+ * <p>A stage inherits this dependency from the incomplete future that it is derived from. The methods that combine two
+ * futures are overridden to inherit the second future's dependency too.
  */
 abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    /** The {@link #need} of a future that needs the applier from the beginning. */
+    /** The {@link #need} of a future that is known from the start to depend on the applier thread. */
     static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
 
     final CallbackDispatcher dispatcher;
 
     /**
-     * Done as soon as this future is known to need the applier; null if it never will. Does not change once the future has
-     * been handed out.
+     * Completes as soon as this future is known to depend on the applier thread, or is null if it never will. Not
+     * reassigned after this future has been handed out.
      */
     @Nullable
     CompletableFuture<Boolean> need;
@@ -135,7 +135,10 @@ abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableF
         return withNeed(stage, combined);
     }
 
-    /** The other future of a composed stage is known only when {@code next} has run, perhaps during a wait. */
+    /**
+     * Creates a composed stage that also inherits the applier dependency of the future that {@code next} returns. That
+     * future is known only after {@code next} has run, when a thread may already be waiting.
+     */
     private <V, U> CompletableFuture<U> composed(
             Function<? super V, ? extends CompletionStage<U>> next,
             Function<Function<V, CompletionStage<U>>, CompletableFuture<U>> compose) {
@@ -149,7 +152,10 @@ abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableF
         return withNeed(stage, combined);
     }
 
-    /** A need that follows this future's, and can be completed without affecting it. */
+    /**
+     * Returns a future that completes when this future's {@link #need} does, and that can also be completed
+     * independently.
+     */
     private CompletableFuture<Boolean> extensibleNeed() {
         if (need == null || isDone()) {
             return new CompletableFuture<>();

@@ -17,14 +17,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future whose outcome is visible before its callbacks run. Completing a {@link CompletableFuture} runs its
- * callbacks, which must not happen on a node thread or on a thread that only waits or polls. So there are two steps:
- * the node thread <em>publishes</em> the outcome, which waiting and polling methods see at once, and
- * {@link CallbackDispatcher} later <em>settles</em> the future. A future without callbacks is settled by the first
- * thread that observes it.
+ * A future whose outcome becomes visible before its callbacks run. Completing a {@link CompletableFuture} runs its
+ * callbacks, which must not happen on a node thread or on a thread that only waits or polls. Completion therefore has
+ * two steps. The node thread <em>publishes</em> the outcome, which waiting and polling methods see immediately. Later,
+ * {@link CallbackDispatcher} <em>settles</em> the future, which runs the callbacks. A future without callbacks is
+ * settled by the first thread that observes its outcome.
  *
- * <p>A thread that starts or stops waiting records that and then checks for an outcome; the node thread publishes the
- * outcome and then checks for waiters. At least one of them sees the other.
+ * <p>A thread that starts or stops waiting first records that, and then checks for an outcome. The node thread first
+ * publishes the outcome, and then checks for waiters. At least one of the two threads therefore sees the other's write.
  */
 public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
     private static final VarHandle OUTCOME;
@@ -47,16 +47,22 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
 
     private record Failed(Throwable cause) {}
 
-    /** The value, {@link #NULL} or a {@link Failed}; null until it is published. Set once. */
+    /**
+     * The outcome: the value, {@link #NULL} for a null value, or a {@link Failed}. The field is null until the outcome
+     * is published, and is set only once.
+     */
     private volatile @Nullable Object outcome;
 
-    /** The first waiting thread, stored without allocation. When it stops waiting, it ensures the future is settled. */
+    /**
+     * The first waiting thread, which is stored here to avoid an allocation. When that thread stops waiting, it must
+     * ensure that the callbacks run.
+     */
     private volatile @Nullable Thread waiter;
 
-    /** Releases all other waiting threads. Created by the first of them. */
+    /** The latch on which all further threads wait. Created by the first thread that needs it. */
     private volatile @Nullable CountDownLatch others;
 
-    /** The link in {@link CallbackDispatcher}'s stack of pending promises. */
+    /** The next older promise in {@link CallbackDispatcher}'s stack of pending promises. */
     @Nullable
     Promise<?> previous;
 
@@ -66,24 +72,28 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
 
     // ---- completing
 
-    /** Publishes a value. Runs no callback. */
+    /** Completes this promise with a value. Callbacks run later, on another thread. */
     public final void answer(T value) {
         publishAndDispatch(value);
     }
 
-    /** Publishes a failure. Runs no callback. */
+    /** Completes this promise with a failure. Callbacks run later, on another thread. */
     public final void fail(Throwable failure) {
         publishAndDispatch(new Failed(failure));
     }
 
     private void publishAndDispatch(@Nullable Object value) {
-        // A waiter that is still registered will see the outcome; one that has left may have missed it.
+        // Dispatch the callbacks unless a waiter is still registered, which then does so. A waiter that has left may
+        // have missed the outcome.
         if (set(value) && !wake()) {
             dispatcher.add(this);
         }
     }
 
-    /** Publishes an outcome unless there is one. The caller must settle the future afterwards. */
+    /**
+     * Makes an outcome visible without running callbacks, and returns false if there already is one. The caller must
+     * call {@link #settle} afterwards.
+     */
     public final boolean publish(@Nullable Object value) {
         boolean first = set(value);
         wake();
@@ -116,7 +126,7 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
         }
     }
 
-    /** Settles the future on another thread. */
+    /** Runs this future's callbacks on another thread. */
     void settleAsync() {
         dispatcher.settle(this);
     }
@@ -149,9 +159,12 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
         return first;
     }
 
-    // ---- deriving
+    // ---- dependent stages
 
-    /** Called before a callback is added. As with any future that is done, the callback then runs at once. */
+    /**
+     * Creates a dependent stage, which happens whenever a callback is added. If the outcome has been published,
+     * completes this future first, so that the callback runs immediately as it would on any completed future.
+     */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         if (outcome != null && !super.isDone()) {
@@ -162,7 +175,10 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
 
     // ---- polling
 
-    /** Whether the outcome is published but callbacks are still pending. Settles the future if it has none. */
+    /**
+     * Returns whether the outcome has been published but the callbacks have not run yet. As a side effect, completes
+     * the underlying future if it has no callbacks.
+     */
     private boolean hasPendingCallbacks() {
         if (outcome == null || super.isDone()) {
             return false;
@@ -174,7 +190,10 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
         return false;
     }
 
-    /** The published outcome in an ordinary future, which wraps failures as callers expect. */
+    /**
+     * Returns an ordinary completed future with the published outcome, so that failures are wrapped in the exceptions
+     * that callers expect.
+     */
     private CompletableFuture<T> published() {
         return outcome instanceof Failed failed ? failedFuture(failed.cause) : completedFuture(value());
     }
@@ -199,7 +218,10 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
         return hasPendingCallbacks() ? published().join() : super.getNow(valueIfAbsent);
     }
 
-    /** Overrides a Java 19 method. NB: {@code state()} cannot be overridden, since Java 17 lacks its return type. */
+    /**
+     * Returns the result without waiting. Overrides the method that was added in Java 19. The related {@code state()}
+     * cannot be overridden, because Java 17 lacks its return type.
+     */
     public T resultNow() {
         if (!isDone() || isCompletedExceptionally()) {
             throw new IllegalStateException("the future has no result");
@@ -207,7 +229,7 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
         return join();
     }
 
-    /** Overrides a Java 19 method. */
+    /** Returns the exception without waiting. Overrides the method that was added in Java 19. */
     public Throwable exceptionNow() {
         if (isCompletedExceptionally() && !isCancelled()) {
             try {
@@ -294,7 +316,7 @@ public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
         }
     }
 
-    /** Waits in a way that lets a fork-join pool replace the thread meanwhile. */
+    /** Waits on a latch as a managed blocker, so that a fork-join pool can compensate for the blocked thread. */
     private void awaitLatch(long nanos) throws InterruptedException {
         OTHERS.compareAndSet(this, (CountDownLatch) null, new CountDownLatch(1));
         CountDownLatch latch = Objects.requireNonNull(others);

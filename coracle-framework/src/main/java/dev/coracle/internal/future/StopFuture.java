@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The future of {@code Raft.stopped}. All callers share it, since a copy per health check would leak until the member
- * stops. Callers therefore cannot complete it, and timeouts apply to a copy.
+ * The future that {@code Raft.stopped} returns. All callers share one instance, because a copy per health check would
+ * leak memory until the member stops. Callers therefore cannot complete the future, and timeouts apply to a copy.
  */
 public final class StopFuture extends Promise<StopReason> {
     public StopFuture(CallbackDispatcher dispatcher) {
@@ -23,7 +23,8 @@ public final class StopFuture extends Promise<StopReason> {
 
     @Override
     void settleAsync() {
-        // The thread that stops the member runs the callbacks, and keeps the process alive for them.
+        // Do nothing: the thread that stops the member runs the callbacks, and keeps the process alive until they
+        // finish.
     }
 
     @Override
@@ -38,7 +39,10 @@ public final class StopFuture extends Promise<StopReason> {
         return super.get();
     }
 
-    /** An {@code apply} that waits without a timeout would hang for the rest of the member's life. */
+    /**
+     * Throws if called inside {@code apply} before the member has stopped, where a wait without a timeout would block
+     * the member forever.
+     */
     private void refuseEndlessWait() {
         if (!isDone()) {
             dispatcher.refuseInsideApply();

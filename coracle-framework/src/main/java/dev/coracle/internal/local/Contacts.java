@@ -21,28 +21,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the addresses of the other members, and how long each has been unreachable.
+ * Tracks the addresses of the other members, and how long each member has been unreachable.
  *
- * <p>The log records each address, but a member may report a newer one in a handshake or a reply. The log can be stale,
- * because only a leader updates it and a restored snapshot holds old addresses. If the two differ, the address at which
- * the expected member replies wins.
+ * <p>The log records each address, but a member may report a newer one in a handshake or a response. The log can be
+ * stale, because only a leader updates it and a restored snapshot holds old addresses. If the two addresses differ, the
+ * one at which the expected member responds is used.
  */
 public final class Contacts implements GroupContacts {
     private final NodeSlot node;
     private final Supplier<Membership> membership;
     private final DataDirectory directory;
 
-    /** Fallback addresses from outside the log, by id. */
+    /** Supplies a fallback address, by member ID, for members whose address is not in the log. */
     private final LongFunction<@Nullable String> hints;
 
     private final Endpoint network;
     private final World.Worker worker;
     private final Timing timing;
 
-    /** Addresses that members reported themselves and that differ from the log, by id. Guarded by this. */
+    /**
+     * The addresses that members have reported themselves and that differ from the log, by member ID. Guarded by
+     * {@code this}.
+     */
     private final Map<Long, String> reportedAddresses = new HashMap<>();
 
-    /** Members whose two addresses are being probed. Guarded by this. */
+    /** The members whose logged and reported addresses are currently being probed. Guarded by {@code this}. */
     private final Set<Long> probing = new HashSet<>();
 
     private final Map<Long, Long> silentSinceNanos = new ConcurrentHashMap<>();
@@ -89,13 +92,16 @@ public final class Contacts implements GroupContacts {
         return logged.isEmpty() ? hints.apply(id) : logged;
     }
 
-    /** A member's address according to the log, or empty if there is none. */
+    /** Returns a member's address according to the log, or an empty string if the log has none. */
     private String logged(long id) {
         MemberTable.Details known = membership.get().table().member(id);
         return known == null ? "" : known.address();
     }
 
-    /** Adopts an address from the log. If the member has reported a different one, probes both instead. */
+    /**
+     * Adopts a member's address from the log. If the member has reported a different address, probes both addresses
+     * instead.
+     */
     public void learnFromLog(long id, String address) {
         synchronized (this) {
             String reported = reportedAddresses.get(id);
@@ -123,7 +129,7 @@ public final class Contacts implements GroupContacts {
         network.setPeer(id, address);
     }
 
-    /** Calls both the logged and the reported address, and retries until the member replies at one of them. */
+    /** Calls both the logged and the reported address, and retries until the member responds at one of them. */
     private void probe(long id) {
         String logged = logged(id);
         String reported;
@@ -150,7 +156,10 @@ public final class Contacts implements GroupContacts {
         });
     }
 
-    /** Returns the id of the member at an address; 0 without a reply, or if cluster or incarnation do not match. */
+    /**
+     * Asks which member listens at an address. The future completes with the member's ID, or with 0 if there is no
+     * response or if the cluster ID or the incarnation does not match.
+     */
     public CompletableFuture<Long> memberAt(String address) {
         long clusterId = directory.member().clusterId();
         CompletableFuture<byte[]> reply;

@@ -23,7 +23,7 @@ public final class Endpoint implements Caller {
         network = bound;
     }
 
-    /** The network, once the port is open. */
+    /** Returns the network. Must not be called before the port is open. */
     public Network get() {
         return Objects.requireNonNull(network);
     }
@@ -35,12 +35,12 @@ public final class Endpoint implements Caller {
     public void setPeer(long peer, String address) {
         Network bound = network;
         if (bound == null) {
-            return; // The peer called before binding the port had returned.
+            return; // A peer can call in before the method that binds the port has returned.
         }
         try {
             bound.transport().setPeer(peer, address);
         } catch (IllegalArgumentException e) {
-            // An invalid address has reached the log. That must not stop the members that apply it.
+            // Only warn: an invalid address in the log must not stop the members that apply the entry.
             LOG.warn("{} cannot be reached: {}", Ids.nameOf(peer), e.getMessage());
         }
     }

@@ -10,7 +10,7 @@ import dev.coracle.raft.Check;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the failure that stops a member into advice for its operator. */
+/** Builds the error message that tells an operator why a member has stopped and what to do about it. */
 public final class FailureAdvice {
     private static final String GUIDE = "Read docs/guide/state-machine-bugs.md in Coracle's documentation";
 
@@ -46,7 +46,10 @@ public final class FailureAdvice {
                 + " because it will read the same log. " + GUIDE;
     }
 
-    /** Whether a failure says that a file could not be opened at that moment. Java reports no error numbers. */
+    /**
+     * Returns whether a failure is temporary, such as running out of file descriptors. The message is inspected because
+     * Java does not expose error numbers.
+     */
     public static boolean isTemporary(@Nullable Throwable failure) {
         Throwable cause = failure;
         // The limit guards against a cycle of causes.
@@ -60,14 +63,17 @@ public final class FailureAdvice {
         return false;
     }
 
-    /** The advice for a command at which a machine on disk could not use its files. */
+    /** Returns the advice for a disk-based state machine that could not access its files while applying a command. */
     public static String ofDisk(CommandTracker.Failed command) {
         return "the state machine could not use its files at entry " + command.index() + ": "
                 + ApplicationCode.describe(command.thrown())
                 + ". A restart applies this entry again. It must not be skipped, since other members may have applied it";
     }
 
-    /** The advice for a command that threw; {@code skipSetting} is the operator's name for {@code skipEntry}. */
+    /**
+     * Returns the advice for a command that threw an exception. {@code skipSetting} is the name under which the
+     * operator knows the {@code skipEntry} setting.
+     */
     public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();
         return "the state machine failed at entry " + command.index()

@@ -5,40 +5,45 @@ import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Where the members of a group listen, and whether they are reachable. Thread-safe. */
+/**
+ * Provides the addresses of a group's members, and whether each member is reachable. Implementations are thread-safe.
+ */
 public interface GroupContacts {
-    /** How long a member may take to answer a small call. */
+    /** The timeout for a small call to another member. */
     Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** The address at which the others reach this member. */
+    /** Returns the address at which the other members reach this member. */
     String ownAddress();
 
-    /** A member's address, or null if unknown. */
+    /** Returns a member's address, or null if unknown. */
     @Nullable
     String addressOf(long id);
 
-    /** The addresses by id that are known without reading the log. */
+    /** Returns the members' addresses that are known without reading the log, by member ID. */
     SortedMap<Long, String> recorded();
 
-    /** Gives the transport the {@link #recorded} addresses. */
+    /** Passes the {@link #recorded} addresses to the transport. */
     void connectRecorded();
 
     /**
-     * Whether a member, possibly this one, is reachable at a different address. It counts as reachable until a
-     * connection to it fails.
+     * Returns whether a member, possibly this one, is reachable at an address other than the given one. A member counts
+     * as reachable until a connection to it fails.
      */
     boolean isReachableElsewhere(long id, String address);
 
-    /** How long a member has been unreachable; 0 if it is reachable. */
+    /** Returns how long a member has been unreachable, or 0 if it is reachable. */
     long silentNanos(long id);
 
-    /** A suffix for a member's name that says how long it has been unreachable; empty below one second. */
+    /**
+     * Returns a suffix for a member's name in messages, such as " (silent for 5 s)". The suffix is empty if the member
+     * has been unreachable for less than a second.
+     */
     default String silence(long id) {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(silentNanos(id));
         return seconds == 0 ? "" : " (silent for " + seconds + " s)";
     }
 
-    /** Removes the suffixes of {@link #silence} from a message. */
+    /** Removes all suffixes produced by {@link #silence} from a message. */
     static String withoutSilence(String text) {
         return text.replaceAll(" \\(silent for \\d+ s\\)", "");
     }

@@ -8,45 +8,52 @@ import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What a member of a group keeps on disk: its log and snapshots, and a few facts that the log does not hold. */
+/**
+ * The persistent storage of one group member: its log, its snapshots, and a few flags that are not stored in the log.
+ */
 public interface GroupStorage {
     /**
-     * Opens the snapshots, and prepares the log. Called once.
+     * Opens the snapshot store and prepares to open the log. Called once.
      *
-     * @param machine takes and restores snapshots, unless the member's machine is on disk
-     * @param member used only if it is
+     * @param machine the state machine that takes and restores snapshots; not used for that if the member's state
+     *     machine is disk-based
+     * @param member the member's services for a disk-based state machine; otherwise unused
      */
     Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException;
 
     /**
-     * Records that the node is about to run, and so may vote. Deletes what an interrupted join has left in the stores.
+     * Records that the node is about to run and may therefore vote. Also deletes any data that an interrupted join has
+     * left in the stores.
      *
      * @param term the term that the node has recovered from its log
      */
     void markRunning(Stores stores, long term) throws StorageException;
 
-    /** Null for a member in memory. */
+    /** Returns the files that record skipped entries, or null for an in-memory member. */
     @Nullable
     SkipFiles skipFiles();
 
-    /** Whether the member has joined as a learner that is to become a voter. */
+    /** Returns whether the member has joined as a learner and still awaits its promotion to voter. */
     boolean awaitsVote();
 
-    /** Durably ends {@link #awaitsVote}. */
+    /** Durably records the member's promotion, after which {@link #awaitsVote} returns false. */
     void markPromoted() throws StorageException;
 
     /** Durably records that the member has left its group. */
     void markLeft() throws StorageException;
 
-    /** Called if the application's codecs could not read an entry or a snapshot. */
+    /** Called when the application's codecs fail to decode an entry or a snapshot. */
     void onUndecodableData();
 
-    /** Keeps other members from the files after the stop, since a state machine that hangs may still write to them. */
+    /**
+     * Keeps the files locked after the member has stopped, until {@code released} completes. A hung state machine may
+     * still write to the files, so no other member may open them.
+     */
     void keepLockedUntil(CompletableFuture<?> released);
 
-    /** Where the member notes that its effects have agreed with the log. */
+    /** Returns the store in which the member records that its effects have matched the log. */
     AgreementStore agreements();
 
-    /** The free space, or -1 if unknown. May block. */
+    /** Returns the free disk space in bytes, or -1 if unknown. May block. */
     long usableBytes();
 }

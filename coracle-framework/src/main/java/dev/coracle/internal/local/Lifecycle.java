@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Records whether a member has stopped, and why. Thread-safe. */
 public final class Lifecycle {
-    /** Preallocated, because allocation may fail when it is needed. */
+    /** The stop reason for an exhausted heap. Preallocated, because allocation may fail when it is needed. */
     private static final StopReason OUT_OF_MEMORY =
             new StopReason(StopReason.Kind.FAILED, FailureAdvice.OUT_OF_MEMORY, null);
 
@@ -18,7 +18,10 @@ public final class Lifecycle {
     private final AtomicReference<@Nullable StopReason> stopReason = new AtomicReference<>();
     private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
-    /** Null unless a command has thrown. Set before it can become the reason for the stop. */
+    /**
+     * The stop reason for a command that threw an exception, or null if none has. Set before it can become the member's
+     * stop reason.
+     */
     private volatile @Nullable StopReason commandFailure;
 
     public Lifecycle(Consumer<StopReason> shutDown) {
@@ -36,14 +39,20 @@ public final class Lifecycle {
         stop(failure(cause));
     }
 
-    /** Stops because the state machine has thrown at a command, which it would also do with other files. */
+    /**
+     * Stops the member because the state machine threw an exception while applying a command. Replacing the member's
+     * files would not fix such a failure.
+     */
     public void failAtCommand(String advice, Throwable thrown) {
         StopReason reason = new StopReason(StopReason.Kind.FAILED, advice, thrown);
         commandFailure = reason;
         stop(reason);
     }
 
-    /** Whether the member has stopped for a reason that may lie in its files: it was not closed, and no command threw. */
+    /**
+     * Returns whether the member has failed in a way that corrupt files could explain. This excludes a normal close, a
+     * command that threw an exception, and effects that differ from the log.
+     */
     public boolean suspectsFiles() {
         StopReason reason = stopReason.get();
         return reason != null
@@ -52,7 +61,10 @@ public final class Lifecycle {
                 && !contradictsLog();
     }
 
-    /** Whether the member has stopped because its application gives commands other effects than the log has. */
+    /**
+     * Returns whether the member has stopped because its application produced different effects for a command than
+     * those recorded in the log.
+     */
     public boolean contradictsLog() {
         StopReason reason = stopReason.get();
         return reason != null && reason.cause() instanceof EffectHandler.MismatchException;
@@ -62,12 +74,15 @@ public final class Lifecycle {
         return stopReason.get() != null;
     }
 
-    /** The reason for the shutdown, or null if none has started. */
+    /** Returns the reason for the shutdown, or null if no shutdown has started. */
     public @Nullable StopReason stopReason() {
         return stopReason.get();
     }
 
-    /** Completes when the member's threads have ended and its files are closed. Runs no application callbacks. */
+    /**
+     * Returns a future that completes when the member's threads have ended and its files are closed. The future is
+     * internal and runs no application callbacks.
+     */
     public CompletableFuture<StopReason> stopped() {
         return stopped;
     }

@@ -21,19 +21,25 @@ public final class MemberView {
         this.contacts = contacts;
     }
 
-    /** The current leader, if known. */
+    /** Returns the current leader, if known. */
     public Optional<Member> leaderMember() {
         return Optional.ofNullable(leader(RawNode.NONE));
     }
 
-    /** The leader with the given id, or the current one for {@link RawNode#NONE}; null if its address is unknown. */
+    /**
+     * Returns the member with the given ID in the role of leader, or the current leader if the ID is
+     * {@link RawNode#NONE}. Returns null if the leader's address is unknown.
+     */
     public @Nullable Member leader(long id) {
         long leader = id == RawNode.NONE ? node.leader() : id;
         String address = leader == RawNode.NONE ? null : contacts.addressOf(leader);
         return address == null ? null : new Member(leader, address, Member.Role.LEADER);
     }
 
-    /** The last applied membership, or the recorded one if none has been applied yet. */
+    /**
+     * Returns the last applied membership. If none has been applied yet, returns the members that are recorded outside
+     * the log.
+     */
     public List<Member> members() {
         Membership membership = replica.membership();
         long leader = node.leader();
@@ -53,7 +59,7 @@ public final class MemberView {
         return List.copyOf(stored);
     }
 
-    /** The known addresses of the other members. */
+    /** Returns the known addresses of the other members. */
     public List<String> otherAddresses() {
         return members().stream()
                 .filter(other -> other.id() != node.id())

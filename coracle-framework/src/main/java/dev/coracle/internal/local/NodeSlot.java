@@ -16,7 +16,7 @@ public final class NodeSlot {
 
     private volatile @Nullable RaftNode node;
 
-    /** Tells why the node has not started yet. */
+    /** Supplies the reason why the node has not started yet, for error messages. */
     private volatile Supplier<String> delay = () -> "the member is still starting";
 
     /** The commit index at the time the log was opened. */
@@ -40,7 +40,7 @@ public final class NodeSlot {
         node = started;
     }
 
-    /** The node; null until it has started. */
+    /** Returns the node, or null until it has started. */
     public @Nullable RaftNode get() {
         return node;
     }
@@ -49,7 +49,7 @@ public final class NodeSlot {
         return lifecycle.hasStopped();
     }
 
-    /** The failure for a request that arrives before the node starts or after it stops. */
+    /** Returns the failure for a request that arrives before the node starts or after it stops. */
     public Failure notRunning() {
         StopReason reason = lifecycle.stopReason();
         return reason != null
@@ -57,20 +57,20 @@ public final class NodeSlot {
                 : Replies.failure(Failure.Kind.NO_LEADER, delay.get());
     }
 
-    /** The cause of the stop, if the member has failed. */
+    /** Returns the error that stopped the member, or null if the member has not failed. */
     public @Nullable Throwable failure() {
         StopReason reason = lifecycle.stopReason();
         RaftNode running = node;
         return reason != null ? reason.cause() : running == null ? null : running.failure();
     }
 
-    /** The leader's id, or {@link RawNode#NONE} if unknown. */
+    /** Returns the leader's ID, or {@link RawNode#NONE} if unknown. */
     public long leader() {
         RaftNode running = node;
         return running == null || hasStopped() ? RawNode.NONE : running.view().leader();
     }
 
-    /** The current term, or 0 before the node starts. */
+    /** Returns the current term, or 0 before the node starts. */
     public long term() {
         RaftNode running = node;
         return running == null ? 0 : running.view().term();
@@ -80,18 +80,18 @@ public final class NodeSlot {
         return recoveredCommit;
     }
 
-    /** Whether an entry was known to be committed when the log was opened. */
+    /** Returns whether the entry at an index was already known to be committed when the log was opened. */
     public boolean wasRecovered(long index) {
         return index <= recoveredCommit;
     }
 
-    /** Whether the node has applied all entries that were known to be committed when the log was opened. */
+    /** Returns whether the node has applied all entries that were known to be committed when the log was opened. */
     public boolean hasReplayed() {
         RaftNode running = node;
         return running != null && running.view().applied() >= recoveredCommit;
     }
 
-    /** Reads this member's state once it has applied an index. */
+    /** Starts a local read that runs once this member has applied the given index. */
     public void readAt(long index, long deadlineNanos, Reply<Long> reply) {
         RaftNode running = node;
         if (running == null) {

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** The learners that asked to become voters while this member was the leader. Thread-safe. */
+/** Tracks the learners that asked to become voters while this member was the leader. Thread-safe. */
 public final class PendingJoiners {
     /** A joiner that awaits promotion and is unreachable for this long is assumed to have given up. */
     private static final long JOINER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -28,7 +28,7 @@ public final class PendingJoiners {
         awaitingVote.removeIf(configuration.voters()::contains);
     }
 
-    /** The learners that still await promotion and have been unreachable for a minute. */
+    /** Returns the learners that still await promotion and have been unreachable for a minute. */
     public List<Long> abandonedJoiners(ConfState configuration) {
         awaitingVote.removeIf(id -> !configuration.learners().contains(id));
         return awaitingVote.stream()

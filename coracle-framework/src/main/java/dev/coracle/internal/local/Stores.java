@@ -21,10 +21,10 @@ import java.nio.file.Path;
 /**
  * A member's snapshot store and log. The log is opened only once the member is allowed to run.
  *
- * @param snapshots as the node reads and writes them
- * @param streams the same as they are sent, received and backed up
- * @param machine what writes and restores them
- * @param ending ends changes of checkpoints, before the directory is unlocked
+ * @param snapshots the snapshots in the form that the node reads and writes
+ * @param streams the same snapshots as self-contained streams, which are sent to other members, received and backed up
+ * @param machine writes and restores the state machine's snapshots
+ * @param ending stops all changes to checkpoints; closed before the directory is unlocked
  */
 public record Stores(
         SnapshotStore snapshots, SnapshotStore streams, MachineSnapshots machine, LogOpener log, AutoCloseable ending) {
@@ -33,15 +33,15 @@ public record Stores(
         LogStore open() throws StorageException;
     }
 
-    /** The number by which the node addresses its stores. */
+    /** The group number that the node passes to its stores. */
     public static final long GROUP = 0;
 
-    /** The stores of a machine on the heap. */
+    /** Returns the stores for a state machine that keeps its state on the heap. */
     public static Stores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
         return new Stores(snapshots, snapshots, MachineSnapshots.ofStreams(machine), log, () -> {});
     }
 
-    /** The stores of a machine on disk, whose files are below {@code directory}. */
+    /** Returns the stores for a disk-based state machine whose files are under {@code directory}. */
     public static Stores ofCheckpoints(
             DiskStateMachine<?, ?> machine,
             Disk disk,
@@ -58,14 +58,17 @@ public record Stores(
                 diskMachine,
                 () -> {
                     LogStore opened = log.open();
-                    // Not before: a start that is refused for a missing .snap file must leave its checkpoint.
+                    // Delete unused checkpoints only after the log has opened. If the start is refused because a .snap
+                    // file is missing, its checkpoint must be kept.
                     checkpoints.sweep();
                     return opened;
                 },
                 checkpoints);
     }
 
-    /** Deletes the snapshots whose member table has this member and incarnation, with their checkpoints. */
+    /**
+     * Deletes the snapshots whose member table lists the given member and incarnation, together with their checkpoints.
+     */
     public void deleteSnapshotsNaming(long member, long incarnation) throws StorageException {
         for (EntryId id : snapshots.list(GROUP)) {
             if (names(id, member, incarnation)) {

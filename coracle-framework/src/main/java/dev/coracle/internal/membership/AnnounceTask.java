@@ -53,7 +53,8 @@ public record AnnounceTask(long id, String address, long incarnation) implements
             if (known == null) {
                 reply.failed(Replies.refused(Refusal.NO_MEMBER.words(Ids.nameOf(id))));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
-                // Either a copy of its directory is running, or its old connection is still open and it will retry.
+                // Refuse: either a copy of the member's directory is running, or the member's old connection is still
+                // open, in which case it will retry.
                 reply.failed(Replies.refused(
                         Ids.nameOf(id) + " still answers at " + local.contacts().addressOf(id)));
             } else {

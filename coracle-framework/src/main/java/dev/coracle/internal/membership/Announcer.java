@@ -92,7 +92,7 @@ public final class Announcer {
                     Ids.nameOf(node.id()),
                     own.address(),
                     failure);
-            // Retry: the log may have changed, or another leader may accept the request.
+            // Retry after a second: the log may have changed, or another leader may accept the request.
             worker.schedule(this::announce, TimeUnit.SECONDS.toNanos(1));
         }
     }

@@ -25,15 +25,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes the membership like raftify's ChangeConfig. Nodes are added by address, and get a new id if theirs is 0.
- * Multiple changes enter a joint configuration that must be left explicitly. Joiners also use this request for their
- * promotion, because leaders of all versions support it.
+ * Changes the membership like raftify's ChangeConfig. Nodes are added by address, and are assigned a new ID if theirs
+ * is 0. Multiple changes enter a joint configuration that must be left explicitly. Joining nodes also use this request
+ * for their promotion, because leaders of all versions support it.
  *
- * @param sender the member that sent the request, 0 for none; not part of the encoding
+ * @param sender the ID of the member that sent the request, or 0 for none; not part of the encoding
  */
 public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes, long sender)
         implements LeaderTask<List<Long>> {
-    /** A change is one entry, which must fit the frames that carry it. */
+    /**
+     * The maximum number of changes in one request. All changes go into one log entry, which must fit in a network
+     * frame.
+     */
     private static final int MAX_CHANGES = 100;
 
     public ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes) {
@@ -132,7 +135,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         return null;
     }
 
-    /** Reserves an id for each change that has none, one at a time, and then applies the changes. */
+    /** Reserves an ID for each change that has none, one at a time, and then applies the changes. */
     private void assignIds(
             int position,
             List<Long> ids,

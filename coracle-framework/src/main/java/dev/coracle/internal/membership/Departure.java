@@ -60,7 +60,7 @@ public final class Departure {
                     public void failed(Failure failure) {
                         StopReason reason = lifecycle.stopReason();
                         if (reason != null && reason.kind() == StopReason.Kind.LEFT) {
-                            // The removal was applied locally before the reply arrived.
+                            // The removal was applied locally before the leader's response arrived.
                             replyWhenStopped(deadlineNanos, reply);
                         } else {
                             leaving = false;
@@ -71,7 +71,10 @@ public final class Departure {
                 .begin();
     }
 
-    /** Replies once this member has stopped. Times out if its disk or state machine delays the stop. */
+    /**
+     * Completes {@code reply} once this member has stopped. Times out if the disk or the state machine delays the
+     * shutdown.
+     */
     private void replyWhenStopped(long deadlineNanos, Reply<Done> reply) {
         CompletableFuture<Boolean> stopped = lifecycle.stopped().thenApply(reason -> true);
         timer.schedule(
@@ -111,8 +114,8 @@ public final class Departure {
     }
 
     /**
-     * Stops the member because the others no longer know it. NB: the local log does not confirm the removal, so it
-     * is not recorded. If the others are wrong, the member can be restarted.
+     * Stops the member because the other members no longer know it. The removal is not recorded on disk, because the
+     * local log does not confirm it. The member can therefore be restarted if the others are wrong.
      */
     public void stopAsUnknown(String text) {
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;

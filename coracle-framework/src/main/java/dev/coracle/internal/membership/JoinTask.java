@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds a node that has reserved its id. */
+/** Adds a node that has already reserved its ID to the cluster. */
 public record JoinTask(long id, String address, long incarnation) implements VoidTask {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -37,8 +37,9 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * The leader may have two dead connections to a reused address, one for frames and one for gRPC. A failed call discards the
-     * one that it used, so only a third failure shows that the joiner is unreachable.
+     * How often the leader tries to call the joining node. The leader may have two dead connections to a reused
+     * address, one for frames and one for gRPC. Each failed call discards one, so only a third failure shows that the
+     * node is unreachable.
      */
     private static final int IDENTIFY_ATTEMPTS = 3;
 
@@ -79,7 +80,10 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         });
     }
 
-    /** Whether the node can and must still be added. If not, this method takes care of the reply. */
+    /**
+     * Returns whether the node still has to be added and is allowed to join. If not, this method completes
+     * {@code reply}.
+     */
     private boolean needsAdding(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
         MemberTable table = members.table();
         MemberTable.Details known = table.member(id);
@@ -162,7 +166,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
             return;
         }
         Joiner found = joiner;
-        // Check again: it may have been added through another member meanwhile, and even removed.
+        // Check again: in the meantime the node may have been added through another member, and even removed again.
         local.withMembership(deadlineNanos, reply, members -> {
             if (needsAdding(members, local, deadlineNanos, reply)) {
                 unlessFormerIsNeeded(
@@ -191,14 +195,20 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 });
     }
 
-    /** False for a member that has moved, even if the log still has its old address. */
+    /**
+     * Returns whether another member's current address is the one that the joining node now has. Returns false for a
+     * member that has moved, even if the log still has its old address.
+     */
     private boolean hadAddress(long member, MemberTable.Details known, TaskContext local) {
         return known.address().equals(address)
                 && member != local.node().id()
                 && address.equals(local.contacts().addressOf(member));
     }
 
-    /** Begins the refusal of a joiner that cannot have its address yet. Released leaders send the same text. */
+    /**
+     * Returns the prefix of the refusal message for a joining node that cannot use its address yet. Released leaders
+     * send the same prefix.
+     */
     public static String aboutAddress(String address) {
         return "address: " + address + ": ";
     }
@@ -226,7 +236,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         List<Long> unawaited = new ArrayList<>(List.of(id));
         members.table().members().forEach((member, known) -> {
             boolean sameAddress = hadAddress(member, known, local);
-            // A replaced host may hold what a group still needs. It is removed once all groups have given it up.
+            // Demote a replaced host instead of removing it, because a group may still need its replica. It is removed
+            // once no group uses it.
             boolean lingers =
                     !sameAddress && member == joiner.replaces() && local.rules().releasesVoters();
             if (sameAddress || lingers) {

@@ -6,11 +6,11 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.Identity;
 
 /**
- * A joining node's reply to the leader's identification call.
+ * A joining node's response to the leader's identification call.
  *
  * @param identity the node's identity
- * @param replaces the id of the member that it replaces, 0 for none
- * @param votes whether it will request promotion; if not, it stays a learner
+ * @param replaces the ID of the member that the node replaces, or 0 for none
+ * @param votes whether the node will request promotion to voter; if not, it stays a learner
  */
 public record Joiner(Identity identity, long replaces, boolean votes) {
     public byte[] encode() {

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Probes the configured and last known addresses of the other members while there is no leader, so that a cluster
- * recovers even if all members have moved. Also announces this member's address through the members that respond, which
- * reveals whether it was removed while it was down.
+ * recovers even if all members have changed their addresses. Also announces this member's address through the members
+ * that respond, which reveals whether this member was removed while it was down.
  */
 public final class LeaderSearch {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -58,7 +58,10 @@ public final class LeaderSearch {
 
     private final AtomicBoolean announcing = new AtomicBoolean();
 
-    /** Consecutive checks that found no leader. This and the fields below are used by the worker thread only. */
+    /**
+     * The number of consecutive checks that found no leader. This field and those below are accessed only by the worker
+     * thread.
+     */
     private int leaderlessChecks;
 
     private long leaderlessSinceNanos;
@@ -117,7 +120,7 @@ public final class LeaderSearch {
         addresses.forEach(address -> responses.put(address, contacts.memberAt(address)));
         CompletableFuture<?> all = CompletableFuture.allOf(responses.values().toArray(CompletableFuture[]::new));
         var unused = all.thenRun(() -> worker.execute(() -> warn(processResponses(responses))));
-        // An unresponsive address must not delay the use of the other responses.
+        // Process the responses received so far, so that an unresponsive address does not delay the others.
         worker.schedule(
                 () -> {
                     if (!all.isDone()) {
@@ -127,7 +130,7 @@ public final class LeaderSearch {
                 StaggeredCalls.STEP_NANOS);
     }
 
-    /** Processes the responses received so far; returns the ids of their senders. */
+    /** Processes the responses received so far, and returns the IDs of the members that responded. */
     private Set<Long> processResponses(Map<String, CompletableFuture<Long>> responses) {
         List<String> reachable = new ArrayList<>();
         Set<Long> known = new LinkedHashSet<>();
@@ -135,7 +138,7 @@ public final class LeaderSearch {
             long member = response.getNow(RawNode.NONE);
             if (member != RawNode.NONE && member != node.id()) {
                 reachable.add(address);
-                // If a member responds at several addresses, its last known one comes first and wins.
+                // If a member responds at several addresses, keep the first one, which is its last known address.
                 if (known.add(member)) {
                     contacts.learnFromMember(member, address);
                 }
@@ -158,7 +161,8 @@ public final class LeaderSearch {
     /** Logs a rate-limited warning that there is no leader, naming the unreachable voters. */
     private void warn(Set<Long> reachable) {
         long now = timing.nanoTime();
-        // A joiner knows no voters until it is added, and its start says what it waits for.
+        // Do not warn on a joining node. It knows no voters until it is added, and its startup reports what it is
+        // waiting for.
         boolean joins = replica.membership().configuration().voters().isEmpty();
         if (joins || leaderlessChecks == 0 || node.leader() != RawNode.NONE || now - nextWarningNanos < 0) {
             return;

@@ -22,22 +22,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that the new voters keep up with the log before the leader changes the voters. It changes nothing, so its
- * failures never have an unknown outcome.
+ * Verifies that the new set of voters keeps up with the log before the leader changes the voters. The check changes
+ * nothing, so its failures never have an unknown outcome.
  *
- * <p>It waits twice, each time for a fixed index, because under load no follower has the newest entry. First the voters
- * must store the current commit index, so that repeated refusals add nothing to the log. In an idle cluster a dead
- * member has that index too, so they must then store and apply a new, empty entry: the barrier. If one of them takes
- * longer than an election timeout for that, another may have died meanwhile, so they must store a second barrier.
+ * <p>The check waits twice, each time for a fixed index, because under load no follower has the newest entry. First,
+ * the voters must store the current commit index. This step writes nothing, so repeated refusals do not grow the log.
+ * In an idle cluster even a dead member has that index, so the voters must then store and apply a new, empty entry,
+ * called the barrier. If that takes longer than an election timeout, a voter may have died in the meantime, so the
+ * check is repeated with a second barrier.
  *
- * <p>The steps run sequentially, on several threads. Only the sets are used concurrently.
+ * <p>The steps run sequentially, on several threads. Only the sets are accessed concurrently.
  */
 final class MajorityCheck {
     /** Which of the new voters must keep up. */
     enum Need {
-        /** A majority, and each learner that is promoted. */
+        /** A majority of the new voters, and every learner that is being promoted. */
         MAJORITY,
-        /** All that are already members. Used for a joiner's promotion, which no operator has requested. */
+        /**
+         * All new voters that are already members. Used for a joining node's automatic promotion, which no operator has
+         * requested.
+         */
         ALL
     }
 
@@ -50,19 +54,25 @@ final class MajorityCheck {
     private final long deadlineNanos;
     private final Reply<List<Long>> reply;
 
-    /** The longest wait for an index, which also limits the age of the proof. */
+    /**
+     * The maximum time to wait for the voters to reach an index. This also limits how old the evidence of their
+     * liveness can be.
+     */
     private final long maxWaitNanos;
 
-    /** The voters with a pending or successful call that awaits the barrier. */
+    /**
+     * The voters that have been asked to confirm applying the barrier entry, and whose call is pending or has
+     * succeeded.
+     */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
-    /** The voters that have applied the barrier, or do not support the call. */
+    /** The voters that have applied the barrier entry, or whose version does not support the call that confirms it. */
     private final Set<Long> applied = ConcurrentHashMap.newKeySet();
 
     /** The nodes that this request adds. */
     private final List<Long> joiners;
 
-    /** The joiners that count without proof, since they store nothing until the request ends. */
+    /** The joining nodes that are assumed to keep up, because they store no entries until this request completes. */
     private final Set<Long> exemptJoiners = ConcurrentHashMap.newKeySet();
 
     private long index;
@@ -71,12 +81,16 @@ final class MajorityCheck {
     private int barriers;
     private long barrierAppliedNanos;
 
-    /** Whether the wait had expired when the current status was requested. */
+    /**
+     * Whether the wait had already timed out when the current status was requested, which makes this poll the last one.
+     */
     private boolean lastPoll;
 
     /**
+     * Creates the check for one change.
+     *
      * @param joiners the learners that an earlier step of the same request has added
-     * @param reply gets the new voters that keep up
+     * @param reply receives the IDs of the new voters that keep up
      */
     MajorityCheck(
             TaskContext local,
@@ -94,7 +108,7 @@ final class MajorityCheck {
         this.maxWaitNanos = Math.max(GroupContacts.TIMEOUT.toNanos(), local.electionNanos());
     }
 
-    /** A refusal that members retry until the caller's deadline. */
+    /** Returns a refusal that members retry automatically until the caller's deadline. */
     static Failure retryable(String text) {
         return Replies.failure(Failure.Kind.CHANGE_PENDING, text);
     }
@@ -119,7 +133,10 @@ final class MajorityCheck {
         poll(check);
     }
 
-    /** Leaves time for the change itself, or for the refusal to reach the caller. */
+    /**
+     * Returns the time that this check may use: three quarters of the remaining time. The rest is left for the change
+     * itself, or for a refusal to reach the caller.
+     */
     private long usableNanos() {
         return (deadlineNanos - local.clock().nanoTime()) / 4 * 3;
     }
@@ -191,7 +208,8 @@ final class MajorityCheck {
     private void checkBarrier(Status status) {
         List<Long> stored = stored(status, index);
         stored.stream().filter(change.voters()::contains).forEach(this::askWhetherApplied);
-        // Dropping only voters that store nothing cannot hurt, however slowly the others apply.
+        // Allow a change that only drops voters that have not stored the barrier. It is safe however slowly the others
+        // apply entries.
         boolean dropsOnlyLagging = lastPoll
                 && change.gaining().isEmpty()
                 && change.losing().stream().noneMatch(stored::contains);
@@ -236,7 +254,7 @@ final class MajorityCheck {
                 });
     }
 
-    /** The reason to refuse the change, or null if enough members keep up. */
+    /** Returns the reason for refusing the change, or null if enough members keep up. */
     private @Nullable String refusal(List<Long> keepingUp, Status status) {
         List<Long> proven = Stream.concat(keepingUp.stream(), joiners.stream().filter(exemptJoiners::contains))
                 .toList();
@@ -260,7 +278,10 @@ final class MajorityCheck {
                         + ": start or repair each lagging member, or remove it if it does not come back";
     }
 
-    /** Describes the lagging members. Omits indexes, so that the text changes only when the reason does. */
+    /**
+     * Returns a description of the lagging members. It omits indexes, so that the message changes only when the reason
+     * does.
+     */
     private String describe(List<Long> lagging, Status status) {
         List<Long> stored = stored(status, index);
         return lagging.stream()
@@ -281,8 +302,9 @@ final class MajorityCheck {
     }
 
     /**
-     * Refuses the change. A retry with little time left would blame healthy members or end with an unknown outcome. So
-     * the last refusal has a kind that callers of all versions report as retryable, but do not retry themselves.
+     * Refuses the change. A retry with little time left would blame healthy members or end with an unknown outcome.
+     * Close to the deadline, the refusal therefore uses a failure kind that callers of all versions report as retryable
+     * but do not retry automatically.
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;

@@ -3,20 +3,23 @@ package dev.coracle.internal.membership;
 import dev.coracle.node.NodeConfig;
 import java.util.List;
 
-/** The dialect-specific parts of membership that a group needs: the settings of its node, and reactions to its events. */
+/**
+ * The parts of a group's membership handling that depend on the protocol dialect: the Raft node's settings, and the
+ * reactions to membership events.
+ */
 public interface MembershipProtocol {
     /** Applies this dialect's settings for the core and the node. */
     void configure(NodeConfig.Builder config);
 
-    /** The reason why this member's promotion is pending, if it is. */
+    /** Returns a warning that explains why this member's promotion is pending, or an empty list if none is pending. */
     List<String> warnings();
 
-    /** Whether this member is not ready because it has joined as a voter, and has no vote yet. */
+    /** Returns whether this member is meant to be a voter but has not been promoted yet, which makes it not ready. */
     default boolean lacksVote() {
         return false;
     }
 
-    /** Called on the worker thread with each new leader, which the node's view may not show yet. */
+    /** Called on the worker thread when the leader changes. The node's view may not show the new leader yet. */
     default void leaderChanged(long leader) {}
 
     /** Called on the applier thread after a membership change. */

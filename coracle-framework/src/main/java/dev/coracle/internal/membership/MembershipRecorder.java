@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the applied membership to the cluster file, so that a restarted member finds the others. */
+/** Writes the applied membership to the cluster file, so that a restarted member can find the other members. */
 public final class MembershipRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -36,7 +36,7 @@ public final class MembershipRecorder {
 
     private final CompletableFuture<Done> membershipApplied = new CompletableFuture<>();
 
-    /** Whether a full disk has refused the last write. Used only by the worker. */
+    /** Whether the last write failed because the disk was full. Accessed only by the worker thread. */
     private boolean waitsForRoom;
 
     public MembershipRecorder(
@@ -56,14 +56,14 @@ public final class MembershipRecorder {
         this.timing = timing;
     }
 
-    /** Completes when both the local log and the cluster file record this node as a member. */
+    /** Returns a future that completes when both the local log and the cluster file record this node as a member. */
     public CompletableFuture<Done> membershipApplied() {
         return membershipApplied;
     }
 
     /** Schedules a write of the current membership. */
     public void persistSoon(RootProtocol protocol) {
-        // Coalesced: each write uses the latest state, so one after the last change is enough.
+        // Coalesce writes. Each write uses the latest state, so one write after the last change is enough.
         if (persisting.compareAndSet(false, true)) {
             worker.execute(() -> persist(protocol));
         }
@@ -72,12 +72,13 @@ public final class MembershipRecorder {
     private void persist(RootProtocol protocol) {
         long id = node.id();
         persisting.set(false);
-        // Read before the table, so that true means that the table includes the whole replay.
+        // Read this flag before the table. If it is true, the table then reflects the whole replayed log.
         boolean replayed = node.hasReplayed();
         MemberTable table = replica.membership().table();
         try {
             if (table.removed().contains(id) && !replayed) {
-                // A later entry may add this member again, after StoppedMember.beginNewCluster.
+                // Wait for the replay to finish. After StoppedMember.beginNewCluster, a later entry may add this member
+                // again.
                 worker.schedule(() -> persistSoon(protocol), timing.electionNanos());
                 return;
             }
@@ -101,7 +102,8 @@ public final class MembershipRecorder {
             }
             waitsForRoom = false;
         } catch (StorageException e) {
-            // In raftify's dialect, the file holds what a snapshot does not, such as the removed ids.
+            // Tolerate a full disk only in the native dialect. In raftify's, the file holds data that snapshots lack,
+            // such as the removed IDs.
             if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
                 retryLater(protocol, e);
             } else {
@@ -110,7 +112,10 @@ public final class MembershipRecorder {
         }
     }
 
-    /** The member goes on meanwhile. The log has the membership too, and a crash could leave the old file as well. */
+    /**
+     * Retries the write later while the member keeps running. An outdated file is safe, because the log also holds the
+     * membership, and a crash could leave the old file too.
+     */
     private void retryLater(RootProtocol protocol, StorageException cause) {
         if (!waitsForRoom) {
             waitsForRoom = true;

@@ -17,10 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Looks for silent members at the addresses given at startup, while there is a leader. After all members have moved, one
- * that starts late may know none of the new addresses, and the others have ended their {@link LeaderSearch}.
+ * Searches the addresses given at startup for unresponsive members, while the cluster has a leader. This is needed
+ * after all members have changed their addresses: a member that starts late may know none of the new ones, and the
+ * others have ended their {@link LeaderSearch}.
  *
- * <p>Ends once every given address is a member's, or all members respond.
+ * <p>The search ends once every given address belongs to a member, or all members respond.
  */
 public final class MovedMemberSearch {
     private static final int ELECTION_TIMEOUTS_PER_SEARCH = 3;
@@ -32,7 +33,9 @@ public final class MovedMemberSearch {
     private final World.Worker worker;
     private final Timing timing;
 
-    /** The given addresses that the log has not assigned to any member. Used by the worker thread only. */
+    /**
+     * The addresses given at startup that the log does not assign to any member. Accessed only by the worker thread.
+     */
     private final List<String> unassigned;
 
     public MovedMemberSearch(
@@ -66,7 +69,8 @@ public final class MovedMemberSearch {
         if (unassigned.isEmpty()) {
             return;
         }
-        // A given address may be an alias, or belong to a copy, of a member that responds where the log says.
+        // Search only for members that do not respond at their logged address. Otherwise a given address could be an
+        // alias, or belong to a copy of the member.
         Set<Long> silent = ConcurrentHashMap.newKeySet();
         List<CompletableFuture<?>> probes = new ArrayList<>();
         table.members().forEach((id, member) -> {
@@ -94,8 +98,8 @@ public final class MovedMemberSearch {
                                 if (member != null
                                         && !contacts.isReachableElsewhere(id, address)
                                         && silent.remove(id)) {
-                                    // A leader may need the member to commit its new address; a follower has to tell
-                                    // the leader.
+                                    // Use the address right away, because a leader may need this member to commit the
+                                    // change. Then ask the leader to record it.
                                     contacts.learnFromMember(id, address);
                                     AnnounceTask task = new AnnounceTask(id, address, member.incarnation());
                                     new Attempt<>(route, task, timing.requestDeadlineNanos(), Replies.ignored())

@@ -10,7 +10,10 @@ import dev.coracle.node.Reply;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of a native leader: ids are reserved through the log and never reused. */
+/**
+ * The leader's membership policy in Coracle's native dialect: member IDs are reserved through the log and are never
+ * reused.
+ */
 public class NativeLeaderRules implements LeaderRules {
     @Override
     public void reserveId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The native membership protocol: the log records each member's id, incarnation and address. */
+/** The native membership protocol, in which the log records each member's ID, incarnation and address. */
 public final class NativeMembership implements RootProtocol {
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -28,7 +28,10 @@ public final class NativeMembership implements RootProtocol {
     private final Departure departure;
     private final boolean learner;
 
-    /** Whether the group is the root group of a host, which acts on what it applies and must never find it undone by a restart. */
+    /**
+     * Whether this is a host's root group. Its commit index must be durable, because the host acts on applied entries
+     * and a restart must not roll them back.
+     */
     private final boolean host;
 
     public NativeMembership(
@@ -67,7 +70,8 @@ public final class NativeMembership implements RootProtocol {
         ClusterFile file = directory.member();
         config.bootstrap(bootstrap(file))
                 .durableCommits(host)
-                // Adding hosts and deleting groups are the ways to make room.
+                // Let these entries use the reserved disk space: adding hosts and deleting groups is how an operator
+                // frees space.
                 .useReserveFor(entry -> host || Envelope.concernsMembers(entry.data()))
                 .shareCommit(true)
                 .fastFailover(true)
@@ -94,7 +98,8 @@ public final class NativeMembership implements RootProtocol {
     @Override
     public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
-        // Persist this first, or a crash could leave a learner that never requests its promotion.
+        // Persist these flags before joining. Otherwise a crash could leave a learner that never requests its
+        // promotion.
         directory.setAwaitsVote(!learner);
         directory.setAwaitsCopies(host && !learner);
         return announcer.relay(new JoinTask(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);

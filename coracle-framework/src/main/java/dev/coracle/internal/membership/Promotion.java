@@ -28,9 +28,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Promotes a joiner to voter. It joins as a learner, which does not affect the quorum, and requests promotion once it
- * has caught up. It retries until its own log shows it as a voter, across leader changes and restarts: the pending
- * promotion is stored on disk.
+ * Promotes a joining member to voter. The member joins as a learner, which does not affect the quorum, and requests
+ * promotion once it has caught up. It retries until its own log shows it as a voter. The pending promotion is stored on
+ * disk, so it survives restarts as well as leader changes.
  */
 public final class Promotion {
     private final NodeSlot node;
@@ -45,10 +45,10 @@ public final class Promotion {
     private final AtomicBoolean requestPending = new AtomicBoolean();
     private final CompletableFuture<Done> promoted = new CompletableFuture<>();
 
-    /** The delay between becoming a learner and the first request. */
+    /** The delay between becoming a learner and first requesting promotion. */
     private final long delayNanos;
 
-    /** Why the last request failed. Written by the worker. */
+    /** The reason why the last promotion request failed. Written by the worker thread. */
     private volatile String reason = "it is catching up with the leader";
 
     public Promotion(
@@ -74,12 +74,15 @@ public final class Promotion {
         this.delayNanos = delayNanos;
     }
 
-    /** Completes when the promotion is applied locally, or the leader reports that only other members delay it. */
+    /**
+     * Returns a future that completes when the promotion has been applied locally, or when the leader reports that only
+     * other members are delaying it.
+     */
     public CompletableFuture<Done> promoted() {
         return promoted;
     }
 
-    /** The reason why the promotion is pending; empty if it is not. */
+    /** Returns a warning that explains why the promotion is pending, or an empty list if none is pending. */
     public List<String> warnings() {
         return isWaiting() ? List.of(warning()) : List.of();
     }

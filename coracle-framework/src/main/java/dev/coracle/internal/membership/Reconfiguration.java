@@ -21,34 +21,38 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one membership change on the leader. The voters change in one step, after a {@link MajorityCheck}. Up to two
- * more steps protect the majority:
+ * Runs one membership change on the leader. The voters change in a single step, after a {@link MajorityCheck}. Up to
+ * two preparatory steps protect the quorum:
  *
  * <ul>
- *   <li>A new voter that the majority depends on is first added as a learner, so that it can store the log.
- *   <li>A removed voter stops as soon as it learns of its removal. If the leader then fails, members that have not
- *       learned of it still count votes by the old configuration. If they would need that voter, it is demoted first:
- *       a learner still grants votes and shares its commit index. Its removal commits only when a majority of the new
- *       voters knows that the demotion is committed.
+ *   <li>A new voter that the majority will depend on is first added as a learner, so that it can receive the log.
+ *   <li>A voter that is to be removed may first be demoted. A removed voter stops as soon as it learns of its removal.
+ *       If the leader then fails, members that have not learned of the removal still count votes by the old
+ *       configuration, and may need that voter. A demoted voter, as a learner, still grants votes and shares its commit
+ *       index. Its removal commits only when a majority of the new voters knows that the demotion is committed.
  * </ul>
  *
- * <p>The voters of a host's root group also run replicas of other groups, and lose them with their vote. So they are always
- * demoted first. The removal of such a member begins, and its demotion ends, only when the leader's rules have released it.
+ * <p>The voters of a host's root group also run replicas of other groups, and lose those replicas together with their
+ * vote. They are therefore always demoted first. Their demotion completes, and their removal starts, only when the
+ * leader's membership policy has released them.
  *
  * <p>The steps run sequentially, on several threads.
  */
 public final class Reconfiguration {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** The timeout for proving a majority without the newcomers. raftify allows two seconds for a whole change. */
+    /**
+     * The timeout for checking whether the existing members alone form a majority of the new voters. It is short
+     * because raftify allows only two seconds for a whole change.
+     */
     private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The requested change.
+     * The requested membership change.
      *
-     * @param updates the addresses and incarnations that the change records, by id
-     * @param unawaited the members whose release the change does not wait for: their data is known to be lost, or a joiner
-     *     takes their place and has to be added first
+     * @param updates the addresses and incarnations that the change records, by member ID
+     * @param unawaited the members that are removed without waiting for other groups to release them, because their
+     *     data is known to be lost or because their replacement must be added first
      */
     record Goal(
             List<ConfChangeSingle> changes,
@@ -56,7 +60,7 @@ public final class Reconfiguration {
             ConfChangeTransition transition,
             MajorityCheck.Need need,
             List<Long> unawaited) {
-        /** An operator's change to existing members. */
+        /** Returns the goal for an operator's change that records no new addresses. */
         static Goal of(List<ConfChangeSingle> changes) {
             return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY, List.of());
         }
@@ -67,10 +71,13 @@ public final class Reconfiguration {
     private final long deadlineNanos;
     private final Reply<Done> reply;
 
-    /** The configuration after the last step, or null. Once it is set, every failure has an unknown outcome. */
+    /**
+     * The configuration after the last completed step, or null before the first. Once it is set, the change is partly
+     * applied, and failures are reported with an unknown outcome.
+     */
     private @Nullable ConfState reached;
 
-    /** The new voters that were added as learners first. */
+    /** The new voters that an earlier step has added as learners. */
     private List<Long> joiners = List.of();
 
     Reconfiguration(TaskContext local, Goal goal, long deadlineNanos, Reply<Done> reply) {
@@ -80,7 +87,10 @@ public final class Reconfiguration {
         this.reply = reply;
     }
 
-    /** Adds a node that is no member as a learner, without an address, if the configuration is still {@code current}. */
+    /**
+     * Adds a new node as a learner without recording an address, provided that the configuration is still
+     * {@code current}.
+     */
     public static void addLearner(
             TaskContext local, long id, ConfState current, long deadlineNanos, Reply<Done> reply) {
         Goal goal = Goal.of(List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, id)));
@@ -88,8 +98,9 @@ public final class Reconfiguration {
     }
 
     /**
-     * Promotes a learner and demotes a voter in one joint change. If that voter leads, it hands over, and the request is repeated at
-     * its successor. If none takes over, as when their disks are full, it makes the change itself, and the new voters hold an election.
+     * Promotes a learner and demotes a voter in one joint change. If that voter is the leader, it transfers leadership,
+     * and the request is retried on the new leader. If no voter takes over, for example because their disks are full,
+     * the leader makes the change itself and the new voters hold an election.
      */
     static void swap(
             TaskContext local, long learner, long voter, ConfState current, long deadlineNanos, Reply<Done> reply) {
@@ -100,7 +111,8 @@ public final class Reconfiguration {
             new Reconfiguration(local, goal, deadlineNanos, reply).advance(current);
             return;
         }
-        // Declined transfers may use up the request's time, at each repetition.
+        // Give the fallback a fresh timeout. Declined transfers could otherwise use up the request's time on every
+        // retry.
         long timeoutNanos = deadlineNanos - local.clock().nanoTime();
         Reply<Done> handedOver = Replies.of(reply::done, failure -> {
             if (failure.kind() == Failure.Kind.TRANSFERRING) {
@@ -112,7 +124,7 @@ public final class Reconfiguration {
         new Reconfiguration(local, goal, deadlineNanos, handedOver).leaveToSuccessor(current);
     }
 
-    /** Takes the next step. It is proposed only if the configuration is still {@code current}. */
+    /** Proposes the next step of the change, provided that the configuration is still {@code current}. */
     void advance(ConfState current) {
         VoterChange change = VoterChange.of(current, goal.changes());
         Failure refusal = refusal(change);
@@ -133,7 +145,10 @@ public final class Reconfiguration {
         }
     }
 
-    /** Hands over to a remaining voter that keeps up, if the change that demotes or removes the leader is safe. */
+    /**
+     * Handles a change that demotes or removes the leader itself: checks that the change is safe, and transfers
+     * leadership to a remaining voter that keeps up.
+     */
     void leaveToSuccessor(ConfState current) {
         VoterChange change = VoterChange.of(current, goal.changes());
         Failure refusal = refusal(change);
@@ -234,7 +249,10 @@ public final class Reconfiguration {
         });
     }
 
-    /** A node's role, expressed as a change type. In a joint configuration, its role after leaving it. */
+    /**
+     * Returns a node's role, expressed as the change type that leads to it. In a joint configuration, returns the role
+     * that the node will have after that configuration is left.
+     */
     private static ConfChangeType role(ConfState configuration, long id) {
         if (configuration.voters().contains(id)) {
             return ConfChangeType.ADD_NODE;
@@ -260,8 +278,8 @@ public final class Reconfiguration {
     private void afterRelease(List<Long> ids, Runnable next) {
         local.rules().awaitRelease(local, ids, deadlineNanos, Replies.of(released -> next.run(), failure -> {
             if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
-                // A promotion has undone the change. After an unknown outcome the sender would repeat it, and so
-                // override that.
+                // A concurrent promotion has undone the change. Report a definite failure: after an unknown outcome the
+                // sender would retry, and override the promotion.
                 reply.failed(failure);
             } else {
                 fail(failure);
@@ -318,7 +336,10 @@ public final class Reconfiguration {
                                         admitted));
     }
 
-    /** raftify's nodes take a member's address from every change that names it, so a demotion repeats it. */
+    /**
+     * Returns the address and incarnation to include in a change for a member. Even a demotion includes them, because
+     * raftify's nodes take a member's address from every change that names the member.
+     */
     private MemberTable.Details known(long id) {
         Map<Long, MemberTable.Details> members =
                 local.replica().membership().table().members();

@@ -22,7 +22,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Removes a host whose files are gone, without waiting until its groups have given it up. Refused if the host answers. */
+/**
+ * Removes a host that has permanently lost its data, without waiting for its replicas to move elsewhere. The task is
+ * refused if the host responds.
+ */
 public record RemoveLostTask(long id) implements VoidTask {
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 

@@ -15,7 +15,7 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
 import java.util.List;
 
-/** Removes a member. If that is the leader, it transfers leadership and its successor removes it. */
+/** Removes a member. A leader that is to be removed first transfers leadership, and the new leader removes it. */
 public record RemoveTask(long id) implements VoidTask {
     @Override
     public CallKind kind() {
@@ -44,7 +44,8 @@ public record RemoveTask(long id) implements VoidTask {
             ConfState configuration = members.configuration();
             boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
             if (!configuration.contains(id)) {
-                // A replacement removes a host before its groups have given it up.
+                // Already removed, but still wait for its groups to release it: a host that was replaced is removed
+                // before they do.
                 local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
                 reply.failed(Replies.refused(Ids.nameOf(id) + " is the last voter, without which there is no cluster;"

@@ -12,7 +12,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import java.util.SortedMap;
 
-/** Reserves an id for a joining node, and returns its ticket. */
+/** Reserves an ID for a joining node, and returns the node's join ticket. */
 public record ReserveIdTask(String clusterName, String address, long incarnation) implements LeaderTask<Ticket> {
     @Override
     public CallKind kind() {
@@ -21,7 +21,7 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
 
     @Override
     public boolean isIdempotent() {
-        return true; // An unused id is harmless.
+        return true; // A retry at worst reserves an ID that is never used.
     }
 
     @Override

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RoleChangeTask(
         List<ConfChangeSingle> changes, @Nullable Expected expected) implements VoidTask {
-    /** The voters and learners of a configuration that is not joint. */
+    /** The voters and learners that a change expects to find. A joint configuration never matches. */
     public record Expected(SortedSet<Long> voters, SortedSet<Long> learners) {
         public static Expected of(Collection<Member> members) {
             SortedSet<Long> voters = Ids.sorted(List.of());
@@ -59,7 +59,10 @@ public record RoleChangeTask(
         return CallKind.CHANGE_ROLES;
     }
 
-    /** A retry skips completed changes, but would no longer find the expected membership. */
+    /**
+     * Returns true unless the task expects a particular membership. A retry skips completed changes, but would no
+     * longer find the expected membership.
+     */
     @Override
     public boolean isIdempotent() {
         return expected == null;

@@ -11,18 +11,21 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The dialect-specific parts of membership that a host needs for its root group: the initial members, joining, learning
- * addresses and detecting removal. Each start creates one instance.
+ * The dialect-specific membership handling that a process needs for its root group: bootstrapping the initial members,
+ * joining, learning addresses and detecting removal. One instance is created for each start.
  */
 public interface RootProtocol extends MembershipProtocol {
     /**
-     * The membership before the first entry.
+     * Returns the membership that applies before the first log entry.
      *
      * @throws StartException if the dialect does not support this member's address
      */
     Membership initialMembership(ClusterFile file) throws StartException;
 
-    /** Whether the other initial members must confirm that this member's id is new before it may vote. */
+    /**
+     * Returns whether this member may vote only after the other initial members have confirmed that its ID has not been
+     * used before.
+     */
     boolean needsConfirmation(ClusterFile file);
 
     /**
@@ -33,7 +36,10 @@ public interface RootProtocol extends MembershipProtocol {
      */
     CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos) throws StorageException;
 
-    /** Completes when a joiner is promoted, or has caught up and waits for other members to recover. */
+    /**
+     * Returns a future that completes when a joining member has been promoted, or has caught up and is only waiting for
+     * other members to recover.
+     */
     CompletableFuture<Done> promoted();
 
     /** Starts background tasks, once the node is running. */
@@ -42,12 +48,15 @@ public interface RootProtocol extends MembershipProtocol {
     /** Called on the worker thread after this member's removal was applied. */
     void removalApplied();
 
-    /** Returns the cluster file, extended by the state that this dialect's log does not store. */
+    /** Returns a copy of the cluster file that includes the state that this dialect does not store in the log. */
     default ClusterFile remember(ClusterFile file, MemberTable table) {
         return file;
     }
 
-    /** Accepts addresses from an operator or another node; returns false if only the log may supply them. */
+    /**
+     * Adopts member addresses from an operator or another node. Returns false if this dialect accepts addresses only
+     * from the log.
+     */
     default boolean learn(Map<Long, String> addresses) {
         return false;
     }

@@ -8,13 +8,13 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.SortedMap;
 
 /**
- * The information that a node needs to join.
+ * The information that a node needs to join a cluster, issued by the leader.
  *
- * @param clusterId the cluster's id
- * @param id the id reserved for the node
- * @param leader the leader that issued the ticket
- * @param peers the members' addresses, by id
- * @param kind what the leader runs; older versions neither send nor read it
+ * @param clusterId the cluster's ID
+ * @param id the member ID reserved for the node
+ * @param leader the ID of the leader that issued the ticket
+ * @param peers the members' addresses, by ID
+ * @param kind the kind of application that the leader runs; older versions neither send nor read it
  */
 public record Ticket(long clusterId, long id, long leader, SortedMap<Long, String> peers, String kind) {
     public void write(ByteWriter out) {

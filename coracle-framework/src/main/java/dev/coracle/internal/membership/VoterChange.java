@@ -26,37 +26,40 @@ record VoterChange(ConfState before, List<Long> voters) {
         return new VoterChange(before, List.copyOf(voters));
     }
 
-    /** The nodes that gain a vote: those that are promoted, and the newcomers. */
+    /** Returns the nodes that become voters, both promoted learners and new members. */
     List<Long> gaining() {
         return without(voters, before.voters());
     }
 
-    /** The learners that gain a vote. */
+    /** Returns the learners that become voters. */
     List<Long> promoted() {
         return voters.stream().filter(before.learners()::contains).toList();
     }
 
-    /** The new voters that are not members yet, and so have stored nothing. */
+    /** Returns the new voters that are not members yet, and therefore have no log entries. */
     List<Long> newcomers() {
         return voters.stream().filter(id -> !before.contains(id)).toList();
     }
 
-    /** The voters that are demoted or removed. */
+    /** Returns the voters that are demoted or removed. */
     List<Long> losing() {
         return without(before.voters(), voters);
     }
 
-    /** Whether the ids include a majority of the new voters. */
+    /** Returns whether the given IDs include a majority of the new voters. */
     boolean hasMajority(Collection<Long> ids) {
         return voters.stream().filter(ids::contains).count() > voters.size() / 2;
     }
 
-    /** Whether every new majority is also an old one, as when one of an odd number of voters is removed. */
+    /**
+     * Returns whether every majority of the new voters is also a majority of the old voters, as when one of an odd
+     * number of voters is removed.
+     */
     boolean keepsOldMajority() {
         return voters.size() / 2 - gaining().size() >= before.voters().size() / 2;
     }
 
-    /** The ids that are not in {@code others}. */
+    /** Returns the elements of {@code ids} that are not in {@code others}. */
     static List<Long> without(List<Long> ids, Collection<Long> others) {
         return ids.stream().filter(id -> !others.contains(id)).toList();
     }

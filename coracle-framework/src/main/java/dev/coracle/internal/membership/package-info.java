@@ -1,5 +1,5 @@
 /**
- * Joining, promoting and leaving, and the transfer of leadership.
+ * Membership changes (joining, promotion and removal), address changes, and leadership transfer.
  *
  * <p>May use the API's values and interfaces, and the internal packages up to {@code identity} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.

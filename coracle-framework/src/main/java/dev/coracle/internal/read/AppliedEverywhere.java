@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Waits until all members have applied an index. Each member delays its reply until it has. */
+/**
+ * Waits until all members have applied the log up to a given index. Each member is sent a request, and responds once it
+ * has reached the index.
+ */
 final class AppliedEverywhere {
     private final NodeSlot node;
     private final MemberView view;
@@ -51,7 +54,10 @@ final class AppliedEverywhere {
         node.readAt(index, deadlineNanos, Replies.onDone(reply, applied -> awaitOthers()));
     }
 
-    /** Runs after this member has applied the index, because only then does it know the membership at that index. */
+    /**
+     * Waits for the other members. Runs after this member has applied the index, because only then does it know the
+     * membership at that index.
+     */
     private void awaitOthers() {
         List<Member> others = view.members().stream()
                 .filter(member -> member.id() != node.id())

@@ -20,9 +20,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The application's reads of a member's state machine, and the waits that are built on reads. Thread-safe. */
+/**
+ * Runs the application's reads on the local member's state machine, and the waits that are built on reads, such as
+ * waiting for a leader. Thread-safe.
+ */
 public final class Reads<S> {
-    /** Asks the node to reply as soon as the state machine may be read. */
+    /**
+     * Starts a read of a particular consistency on the node, which completes the callback once the state machine may be
+     * read.
+     */
     private interface ReadRequest {
         void start(RaftNode node, long deadlineNanos, Reply<Long> reply);
     }
@@ -86,7 +92,10 @@ public final class Reads<S> {
         return promise;
     }
 
-    /** Starts a read as soon as there is a node. A first member has none until the others have confirmed its id. */
+    /**
+     * Starts a read, waiting first for the Raft node to start if necessary. An initial member starts its node only
+     * after the other initial members have confirmed its ID.
+     */
     private void start(ReadRequest request, long deadlineNanos, Reply<Long> reply) {
         RaftNode running = node.get();
         if (running != null) {
