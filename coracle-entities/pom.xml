@@ -15,6 +15,7 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
@@ -37,6 +38,17 @@
             </manifestEntries>
           </archive>
         </configuration>
+        <executions>
+          <!-- The simulated application, which coracle-cli also runs on real hosts. Never skipped, because Maven resolves this jar even without tests. -->
+          <execution>
+            <id>simulation</id>
+            <goals><goal>test-jar</goal></goals>
+            <configuration>
+              <skip>false</skip>
+              <includes><include>dev/coracle/entities/simulation/**</include><include>**/ShardAccess.class</include></includes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -2,8 +2,8 @@ package dev.coracle.cli.bank;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.cli.bank.entities.EntityBank;
 import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.entities.simulation.EntityBank;
 import dev.coracle.testkit.internal.bank.Bank;
 import dev.coracle.testkit.internal.bank.HeapAccount;
 import dev.coracle.testkit.internal.operations.Course;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.TestFactory;
 class EntityBugsTest {
     private static final int MAX_SEEDS = 100;
     private static final List<Path> FOLDERS =
-            List.of(ProjectCopy.mainClasses("entities").get(0), ProjectCopy.testClasses("cli"));
+            List.of(ProjectCopy.mainClasses("entities").get(0), ProjectCopy.testClasses("entities"));
     private static final List<Mutant> BUGS = List.of(
             bug(
                     "an outdated batch is accepted",
@@ -136,7 +136,7 @@ class EntityBugsTest {
     @Tag("long")
     @Tag("background")
     Stream<DynamicTest> isFoundByItsPromise() {
-        KnownFinds known = new KnownFinds("cli");
+        KnownFinds known = new KnownFinds("entities");
         return BUGS.stream()
                 .filter(bug -> KnownFinds.isHunted(bug)
                         && bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
@@ -150,7 +150,7 @@ class EntityBugsTest {
             for (int runs = 0; runs < MAX_SEEDS; runs++, seed++) {
                 seed = needed == null ? seed : EntitySeeds.seedWith(needed, seed);
                 System.out.println("EntityBugsTest: seed " + seed + " for: " + bug.name());
-                if (String.valueOf(copy.call("cli.bank.entities.EntitySeeds", "failureOf", seed))
+                if (String.valueOf(copy.call("entities.simulation.EntitySeeds", "failureOf", seed))
                         .contains(bug.rule() + ": ")) {
                     assertThat(copy.hasLoadedChanged(bug.className())).isTrue();
                     known.found(bug, Long.toString(seed));

@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 /** What entities promise. Each finding begins with one. */
 enum Promise {

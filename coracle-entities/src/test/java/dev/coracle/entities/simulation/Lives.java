@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 import dev.coracle.World;
 import dev.coracle.testkit.internal.operations.Backup;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.schema.Schema;

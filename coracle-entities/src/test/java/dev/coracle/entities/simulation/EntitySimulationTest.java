@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank.entities;
+package dev.coracle.entities.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,9 +18,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 class EntitySimulationTest {
     private static final int MAX_SEEDS = 100;
@@ -97,6 +102,21 @@ class EntitySimulationTest {
         Stream.of(Operation.SKIP_ENTRY, Operation.RECOVER, Operation.RESTORE_GROUP, Operation.RESTORE_COPY)
                 .forEach(operation -> runUntil(List.of(operation.name()), operation, 1, seen));
         runUntil(expected, Operation.DEPLOY, 1, seen);
+    }
+
+    /**
+     * Runs the seeds that {@code coracle.seed} (the first seed) and {@code coracle.seeds} (their number) select. With
+     * {@code coracle.operation}, it runs only seeds that include this {@link Operation}.
+     */
+    @TestFactory
+    @EnabledIfSystemProperty(named = "coracle.seed", matches = "\\d+")
+    Stream<DynamicTest> selectedSeedsPass() {
+        String operation = System.getProperty("coracle.operation");
+        LongUnaryOperator next =
+                from -> operation == null ? from : EntitySeeds.seedWith(Operation.valueOf(operation), from);
+        return LongStream.iterate(next.applyAsLong(Long.getLong("coracle.seed")), seed -> next.applyAsLong(seed + 1))
+                .limit(Long.getLong("coracle.seeds", 1))
+                .mapToObj(seed -> DynamicTest.dynamicTest("seed " + seed, () -> run(seed, new HashSet<>())));
     }
 
     private static void runUntil(List<String> expected, Operation operation, long firstSeed, Set<String> seen) {
