@@ -7,15 +7,13 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Assumptions;
 
 /**
  * Remembers where each planted bug was last found, so that a hunt can look there first. An entry is only a hint: the
  * hunt must still see the failure, and searches everything if it does not.
  *
  * <p>The file has a line for each bug: its name, {@code " = "}, and the place. With {@code -Dcoracle.finds.write}, the
- * hunts bring it up to date. With {@code -Dcoracle.bugs.quarter=N}, N from 0 to 3, they try only a quarter of the bugs, and report
- * an outdated place without a search.
+ * hunts bring it up to date. With {@code -Dcoracle.bugs.quarter=N}, N from 0 to 3, they try only a quarter of the bugs.
  */
 public final class KnownFinds {
     private static final String SEPARATOR = " = ";
@@ -42,16 +40,6 @@ public final class KnownFinds {
     /** Whether this run hunts a bug. */
     public static boolean isHunted(Mutant bug) {
         return QUARTER < 0 || Math.floorMod(bug.name().hashCode(), 4) == QUARTER;
-    }
-
-    /** Called when the known place has not shown a bug. Skips the test, and says so, if this run does not search. */
-    public static void beforeSearch(Mutant bug) {
-        if (QUARTER >= 0) {
-            String text = "SKIPPED: known-finds.txt is outdated, or the check is broken, for: " + bug.name()
-                    + ". Run .ci/run background";
-            System.out.println(text);
-            Assumptions.abort(text);
-        }
     }
 
     /** Returns where the bug was last found. */

@@ -156,7 +156,6 @@ class EntityBugsTest {
                     known.found(bug, Long.toString(seed));
                     return;
                 }
-                KnownFinds.beforeSearch(bug);
             }
         }
         throw new AssertionError("no seed shows that " + bug.name());

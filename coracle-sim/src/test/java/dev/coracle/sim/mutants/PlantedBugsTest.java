@@ -69,7 +69,6 @@ class PlantedBugsTest {
         Optional<String> known = KNOWN.placeOf(mutant);
         Map<String, String> found = known.isPresent() ? Hunt.at(known.get(), mutant, finders) : Map.of();
         if (found.isEmpty()) {
-            KnownFinds.beforeSearch(mutant);
             found = Hunt.after(mutant, finders, 1);
         }
         for (Map.Entry<String, String> by : found.entrySet()) {

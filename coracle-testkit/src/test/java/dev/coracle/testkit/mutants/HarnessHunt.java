@@ -50,10 +50,7 @@ final class HarnessHunt {
     private static Optional<Found> hunt(Mutant mutant, int seeds, Predicate<String> counts) throws Exception {
         Map<String, String> planted = Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file())));
         List<Long> known = KNOWN.placeOf(mutant).stream().map(Long::valueOf).toList();
-        // Lazy, so that a run that does not search ends behind the known seed.
-        LongStream others = LongStream.rangeClosed(1, seeds)
-                .filter(seed -> !known.contains(seed))
-                .peek(seed -> KnownFinds.beforeSearch(mutant));
+        LongStream others = LongStream.rangeClosed(1, seeds).filter(seed -> !known.contains(seed));
         Optional<Found> found = search(
                 planted,
                 LongStream.concat(known.stream().mapToLong(Long::longValue), others),
