@@ -4,22 +4,27 @@ import dev.coracle.transport.grpc.RaftServiceClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends single requests to nodes. Part of a {@link World}. */
+/**
+ * Sends request-response calls to members over the network of a {@link World}. For Coracle's own modules; applications
+ * do not need this interface.
+ */
 public interface Caller extends AutoCloseable {
     /**
-     * Sends a request.
+     * Sends a request of the given kind to the member at the given address.
      *
-     * @return the answer, or a {@link dev.coracle.transport.grpc.CallException}
-     * @throws IllegalArgumentException if the address is none
+     * @return a future that completes with the response, or fails with a
+     *     {@link dev.coracle.transport.grpc.CallException}
+     * @throws IllegalArgumentException if the address is invalid
      */
     CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout);
 
     /**
-     * Sends a request that only a member of the given cluster accepts; any other node refuses it without reading it. The
-     * default implementation ignores the id.
+     * Sends a request that only a member of the given cluster accepts; any other node refuses the request without
+     * reading it. The default implementation ignores the cluster ID.
      *
-     * @param clusterId the id of the cluster, or 0 for any cluster
-     * @return the answer, or a {@link dev.coracle.transport.grpc.CallException}
+     * @param clusterId the ID of the cluster, or 0 for any cluster
+     * @return a future that completes with the response, or fails with a
+     *     {@link dev.coracle.transport.grpc.CallException}
      * @throws IllegalArgumentException if the address is invalid
      */
     default CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
@@ -27,10 +32,10 @@ public interface Caller extends AutoCloseable {
     }
 
     /**
-     * Like {@link #call(long, String, int, byte[], Duration)}, for a command or a query. It may wait briefly, to travel in a
-     * bundle with others. The default implementation sends it alone.
+     * Sends a command or query like {@link #call(long, String, int, byte[], Duration)}, but may delay it briefly to
+     * batch it with other requests. The default implementation does not batch.
      *
-     * @param clusterId the id of the cluster, or 0 for the one that {@link #call(String, int, byte[], Duration)} means
+     * @param clusterId the ID of the cluster, or 0 to behave like {@link #call(String, int, byte[], Duration)}
      */
     default CompletableFuture<byte[]> callInBundle(
             long clusterId, String address, int kind, byte[] request, Duration timeout) {
@@ -40,9 +45,11 @@ public interface Caller extends AutoCloseable {
     }
 
     /**
-     * Calls raftify's service at a node. Only where clusters of raft-rs's dialect can be run: the machine's own network.
+     * Returns a client for raftify's gRPC service at the given address. Only the real network supports this service,
+     * which is needed for clusters that use the raft-rs dialect.
      *
-     * @throws IllegalArgumentException if the address is none
+     * @throws IllegalArgumentException if the address is invalid
+     * @throws UnsupportedOperationException if this network does not support the service
      */
     default RaftServiceClient raftService(String address) {
         throw new UnsupportedOperationException("this network does not carry raftify's service");

@@ -8,26 +8,26 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the cluster that proposes by number (thesis §6.3). Whatever is proposed here is tried until the deadline,
- * at whichever member leads, also when nobody knows whether an earlier try was successful; it is applied exactly once all
- * the same, and the result is that of the one application. Opened by {@link Raft#openSession}, and taken up again on any
- * member by {@link Raft#session}. Any thread may call.
+ * A client session, which applies each command exactly once by giving it a sequence number (section 6.3 of the Raft
+ * thesis). A command is retried on the current leader until its timeout, even if the outcome of an earlier attempt is
+ * unknown, and the caller receives the result of its single application. Open a session with {@link Raft#openSession},
+ * or resume one on any member with {@link Raft#session}. This class is thread-safe.
  *
- * <p>Up to 256 commands may be under way at once; they are applied in whatever order they reach the log. If
- * you need an order, wait for the answer to each command.
+ * <p>Up to 256 commands may be in flight concurrently, and they are applied in the order in which they reach the log.
+ * To enforce an order, wait for each command's result before proposing the next.
  *
- * <p>The cluster keeps 4,096 sessions and 32 MiB of results. When there are more, the session that was not used for
- * longest expires: what is proposed in it fails with {@link RaftException.Kind#SESSION_EXPIRED} and is not applied. A
- * result of more than 64 KiB is not kept: if the first answer is lost, the command fails with {@link
- * RaftException.Kind#RESULT_GONE}, which says that it was applied.
+ * <p>The cluster retains 4,096 sessions and 32 MiB of results. Beyond that, the least recently used session expires;
+ * its commands then fail with {@link RaftException.Kind#SESSION_EXPIRED} and are not applied. Results larger than 64
+ * KiB are not retained. If the response with such a result is lost, the command fails with
+ * {@link RaftException.Kind#RESULT_GONE}, which means that it was applied.
  *
  * <pre>{@code
  * ClientSession<String, Long> session = raft.openSession().join();
  * long count = session.propose("once").join();
  * }</pre>
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public final class ClientSession<C, R extends @Nullable Object> implements Proposer<C, R> {
     private final CommandSender<C, R> commands;
@@ -38,23 +38,24 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
         this.window = window;
     }
 
-    /** The session's name, for {@link Raft#session}. */
+    /** Returns this session's ID, with which {@link Raft#session} can resume the session. */
     public SessionId id() {
         return window.id();
     }
 
     /**
-     * The number that the next command gets. To continue after a crash, store this number with the command before you
-     * propose it.
+     * Returns the sequence number that the next command will get. To be able to resume after a crash, persist this
+     * number together with the command before proposing it.
      */
     public long nextSequence() {
         return window.next();
     }
 
     /**
-     * Replicates a command, exactly once, within {@link RaftBuilder#requestTimeout}; gives what {@code apply} returned.
+     * Replicates a command and applies it exactly once, retrying for up to {@link RaftBuilder#requestTimeout}.
      *
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     @Override
     public CompletableFuture<R> propose(C command) {
@@ -62,19 +63,26 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
     }
 
     /**
-     * Replicates a command, exactly once; gives what {@code apply} returned for it. If the deadline passes before it is
-     * certain what became of it, the future fails with {@link RaftException.Certainty#UNKNOWN}: as long as no command
-     * with a higher number was proposed since, it can be tried on under its own number by {@link Raft#session}.
+     * Replicates a command and applies it exactly once, retrying until the timeout. If the timeout expires before the
+     * outcome is known, the future fails with {@link RaftException.Certainty#UNKNOWN}. The command can then be retried
+     * under the same sequence number through {@link Raft#session}, as long as no command with a higher number has been
+     * proposed.
      *
-     * @param timeout how long it may take, greater than 0
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
         return commands.propose(command, timeout, window);
     }
 
-    /** The key takes the place of a sequence number, so the command is no part of this session. */
+    /**
+     * Replicates a command with an idempotency key. The key replaces the sequence number, so the command is not part of
+     * this session.
+     *
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     */
     @Override
     public CompletableFuture<R> propose(C command, Once once) {
         return propose(command, once, commands.timeout());
@@ -85,7 +93,11 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
         return commands.propose(command, once, timeout);
     }
 
-    /** Closes the session for good, so that its place is free; done when it is. Commands under way may fail. */
+    /**
+     * Permanently closes this session and frees its slot in the cluster. Commands that are still in flight may fail.
+     *
+     * @return a future that completes when the session has been closed
+     */
     public CompletableFuture<@Nullable Void> close() {
         return commands.close(id());
     }

@@ -24,18 +24,19 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administers a running cluster from a process that is no member, whatever application the cluster runs. Finds the leader, and
- * stays with its cluster, as a {@link RaftClient} does. Any thread may call.
+ * An administrative client for a running cluster, for use in a process that is not a member. It works with any
+ * application. Like a {@link RaftClient}, it finds the leader automatically and never switches to a different cluster.
+ * This class is thread-safe.
  *
- * <p>Every future completes within {@link Builder#requestTimeout}, that of {@link #snapshot} within an hour, that of
- * {@link #verify} within its timeout, and at the latest when the client is closed.
- * Callbacks do not run on threads of the transport. At most 1,024 requests for members, status,
- * snapshots, verifications and backups may be open at a time; further ones fail at once.
+ * <p>Futures complete within {@link Builder#requestTimeout}, or when the client is closed. The exceptions are
+ * {@link #snapshot}, which may take up to an hour, and {@link #verify}, which has its own timeout. Callbacks never run
+ * on network threads. At most 1,024 requests for members, status, snapshots, verifications and backups may be in
+ * flight; further requests fail immediately.
  */
 public final class ClusterClient implements AutoCloseable {
     private static final long MAX_PENDING_BYTES = 1 << 20;
 
-    /** Collects the settings of a client. Only the addresses have no default. */
+    /** A builder for a {@link ClusterClient}. Only the addresses are required. */
     public static final class Builder {
         private final List<String> addresses = new ArrayList<>();
         private String clusterName = "";
@@ -46,7 +47,8 @@ public final class ClusterClient implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Where members listen, each {@code host:port}. One that answers is enough, and names the others.
+         * Adds the {@code host:port} addresses of cluster members. One reachable member is enough, because the client
+         * discovers the others from it.
          *
          * @throws IllegalArgumentException if an address is invalid
          */
@@ -54,7 +56,12 @@ public final class ClusterClient implements AutoCloseable {
             return addresses(List.of(values));
         }
 
-        /** The same from a list. */
+        /**
+         * Adds a list of {@code host:port} addresses of cluster members. One reachable member is enough, because the
+         * client discovers the others from it.
+         *
+         * @throws IllegalArgumentException if an address is invalid
+         */
         public Builder addresses(List<String> values) {
             values.forEach(value -> HostAndPort.require("address", value, 1));
             addresses.addAll(values);
@@ -62,7 +69,8 @@ public final class ClusterClient implements AutoCloseable {
         }
 
         /**
-         * Accepts only a cluster with this {@link RaftBuilder#clusterName}. By default the first cluster that answers is accepted.
+         * Restricts the client to a cluster with the given {@link RaftBuilder#clusterName}. By default, the client uses
+         * the first cluster that responds.
          *
          * @throws IllegalArgumentException if the name is blank
          */
@@ -71,13 +79,19 @@ public final class ClusterClient implements AutoCloseable {
             return this;
         }
 
-        /** Encrypts the connections, as the members' {@link RaftBuilder#tls} requires. */
+        /**
+         * Sets the TLS credentials for connections to the members. They are required if the members use
+         * {@link RaftBuilder#tls}.
+         */
         public Builder tls(ChannelCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
         }
 
-        /** How long a request may take, apart from taking and sending a snapshot. Greater than 0, default 10 s. */
+        /**
+         * Sets the timeout for requests, excluding the time to take and transfer a snapshot. Must be positive. The
+         * default is 10 seconds.
+         */
         public Builder requestTimeout(Duration value) {
             if (value.compareTo(Duration.ZERO) <= 0) {
                 throw new IllegalArgumentException("requestTimeout: " + value + " must be greater than 0");
@@ -86,22 +100,31 @@ public final class ClusterClient implements AutoCloseable {
             return this;
         }
 
-        /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
+        /**
+         * Sets the executor that runs the callbacks of returned futures. By default, callbacks run on Coracle's own
+         * threads.
+         *
+         * @see RaftBuilder#callbackExecutor
+         */
         public Builder callbackExecutor(Executor value) {
             callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
             return this;
         }
 
         /**
-         * Opens the client. No member is asked before the first request.
+         * Creates the client. It does not contact any member until the first request.
          *
-         * @throws IllegalArgumentException if there is no address
+         * @throws IllegalArgumentException if no address was set
          */
         public ClusterClient open() {
             return open(World.real());
         }
 
-        /** Opens the client in another world, a simulated one for example. */
+        /**
+         * Creates the client in the given runtime environment, such as a simulation.
+         *
+         * @throws IllegalArgumentException if no address was set
+         */
         public ClusterClient open(World world) {
             if (addresses.isEmpty()) {
                 throw new IllegalArgumentException("addresses: there must be at least one");
@@ -130,62 +153,81 @@ public final class ClusterClient implements AutoCloseable {
         calls = new OperatorCalls(origin.cluster(), caller, worker, origin, builder.requestTimeout);
     }
 
-    /** Begins to configure a client. */
+    /** Returns a new builder for a cluster client. */
     public static Builder builder() {
         return new Builder();
     }
 
     /**
-     * A client of a cluster without TLS.
+     * Creates a client for a cluster that does not use TLS.
      *
-     * @param addresses some of its members, each {@code host:port}; they are asked in this order until one answers
-     * @throws IllegalArgumentException if one is no address, or none is given
+     * @param addresses the {@code host:port} addresses of one or more members, which are tried in order until one
+     *     responds
+     * @throws IllegalArgumentException if the list is empty or an address is invalid
      */
     public static ClusterClient open(List<String> addresses) {
         return builder().addresses(addresses).open();
     }
 
-    /** The same with TLS. */
+    /**
+     * Creates a client that connects to a cluster over TLS with the given credentials.
+     *
+     * @param addresses the {@code host:port} addresses of one or more members, which are tried in order until one
+     *     responds
+     * @throws IllegalArgumentException if the list is empty or an address is invalid
+     */
     public static ClusterClient open(List<String> addresses, ChannelCredentials credentials) {
         return builder().addresses(addresses).tls(credentials).open();
     }
 
     /**
-     * Writes a backup of the cluster, as {@link Raft#backup} does, from the first member that delivers one. Waits up to an
-     * hour for a snapshot, and a minute for each MiB of it. No further member is asked once one that was asked has stopped or
-     * hangs.
+     * Writes a backup of the cluster to a stream, in the format of {@link Raft#backup}, and blocks until it is
+     * complete. The backup comes from the first member that can provide one. This method waits up to an hour for the
+     * member's snapshot, and up to a minute for each MiB of data. If a member stops or hangs after it was asked, no
+     * further member is tried.
      *
-     * @param out stays open
-     * @throws IOException what the stream throws, or what the last member that was asked said
+     * @param out the stream to write to, which is not closed
+     * @throws IOException if writing fails, or with the error of the last member that was tried
      */
     public void backup(OutputStream out) throws IOException {
         BackupReceiver.receive(calls, out);
     }
 
-    /** The members, preferably as listed by one that knows a leader. Fails with an {@link IOException} if none answers. */
+    /**
+     * Lists the cluster's members, preferably as reported by a member that knows the leader.
+     *
+     * @return a future that completes with the members, or fails with an {@link IOException} if no member responds
+     */
     public CompletableFuture<List<Member>> members() {
         return calls.members();
     }
 
     /**
-     * What each member says of itself, ascending by id; one that does not answer has a report that says so. Fails with an
-     * {@link IOException} if no member answers.
+     * Collects a status report from every member. An unresponsive member gets a report that states why it did not
+     * respond.
+     *
+     * @return a future that completes with the reports sorted by member ID, or fails with an {@link IOException} if no
+     *     member responds
      */
     public CompletableFuture<List<MemberReport>> status() {
         return calls.status();
     }
 
     /**
-     * Tells whether a member or a host may stop now, as {@link Raft#canStop} and {@link RaftHost#canStop} do. Fails with an
-     * {@link IOException} if no member answers.
+     * Checks whether the given member or host can be stopped now without losing a majority.
+     *
+     * @return a future that completes with the verdict, or fails with an {@link IOException} if no member responds
+     * @see Raft#canStop
+     * @see RaftHost#canStop
      */
     public CompletableFuture<StopCheck> canStop(long id) {
         return calls.canStop(id);
     }
 
     /**
-     * What the cluster runs, as the member has said that last answered {@link #members} or {@link #status}. Empty before that,
-     * and if that member's version does not tell. Asks nobody.
+     * Returns the kind of application that the cluster runs, as reported in the last response to {@link #members} or
+     * {@link #status}. The result is empty before the first response, or if the responding member is too old to report
+     * it. This method sends no request.
      */
     public Optional<ClusterKind> kind() {
         return Optional.of(origin.cluster().kind())
@@ -193,54 +235,79 @@ public final class ClusterClient implements AutoCloseable {
                 .map(ClusterKind::new);
     }
 
-    /** Compares the members' states, as {@link Raft#verify} does. Fails with an {@link IOException} if no member answers. */
+    /**
+     * Checks that all members have the same state, as described for {@link Raft#verify}.
+     *
+     * @return a future that completes with the result of the comparison, or fails with an {@link IOException} if no
+     *     member responds
+     */
     public CompletableFuture<Verification> verify(Duration timeout) {
         return calls.verify(requests, timeout);
     }
 
     /**
-     * Makes the cluster require a level of Coracle, a version of the application, or both; 0 leaves one as it is. <b>Older versions
-     * cannot start in it afterwards.</b> Fails with a {@link RaftException} unless all members answer and have that version. It can be repeated.
+     * Raises the minimum Coracle format level, the minimum application version, or both, that the cluster requires.
+     * <b>Afterward, members with older versions cannot start.</b> The request is safe to retry.
      *
-     * @throws IllegalArgumentException if the level is not known, or both are 0
+     * @param level the format level to require, or 0 to leave it unchanged
+     * @param applicationVersion the application version to require, or 0 to leave it unchanged
+     * @return a future that completes when the requirement is in effect, or fails with a {@link RaftException} if any
+     *     member is unreachable or too old
+     * @throws IllegalArgumentException if the level is unknown, or both arguments are 0
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
         return requests.sendVoid(RequireVersionTask.ofOperator(level, applicationVersion));
     }
 
-    /** The effects of a cluster of single members. For a group of hosts, use {@link HostClient#effects}. */
+    /**
+     * Returns the administrative operations for the cluster's pending events and timers. For a group that runs on
+     * hosts, use {@link HostClient#effects} instead.
+     */
     public EffectsControl effects() {
         return ControlClient.of(requests, null);
     }
 
-    /** Promotes, demotes and removes members, as {@link Raft#change} does. */
+    /**
+     * Promotes, demotes and removes members, as described for {@link Raft#change}.
+     *
+     * @return a future that completes when the membership change has been applied
+     */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
         return requests.sendVoid(changes.task());
     }
 
     /**
-     * Removes a member, as {@link Raft#remove} does; if that one leads, it hands leadership over before. A host with many groups
-     * may need more than the default {@link Builder#requestTimeout}, which {@link HostClient#remove} allows for.
+     * Removes a member from the cluster, as described for {@link Raft#remove}. If the member is the leader, it
+     * transfers its leadership first. Removing a host with many groups may take longer than the default
+     * {@link Builder#requestTimeout}; {@link HostClient#remove} allows for that.
+     *
+     * @return a future that completes when the member has been removed
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
         return requests.sendVoid(new RemoveTask(id));
     }
 
-    /** Hands leadership to a voter, as {@link Raft#transferLeadership} does. */
+    /**
+     * Transfers leadership to the voter with the given ID.
+     *
+     * @return a future that completes when that voter is the leader
+     */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
         return requests.sendVoid(new TransferTask(id));
     }
 
     /**
-     * Lets a member take a snapshot, as {@link Raft#snapshot} does; gives the index that it covers. Fails early if the member is
-     * silent for {@link Builder#requestTimeout}.
+     * Makes the given member take a snapshot, as described for {@link Raft#snapshot}.
+     *
+     * @return a future that completes with the last log index that the snapshot covers, or fails if the member is
+     *     unresponsive for {@link Builder#requestTimeout}
      */
     public CompletableFuture<Long> snapshot(Member member) {
         return calls.snapshot(member);
     }
 
-    /** Closes the client. Open requests fail, and may be done or not. */
+    /** Closes this client. Requests that are in flight fail, and may or may not have taken effect. */
     @Override
     public void close() {
         calls.close();

@@ -4,21 +4,21 @@ import dev.coracle.internal.base.Kinds;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster runs: a store, or an application, which may have a name. Members refuse joiners, clients and data
- * directories of another kind, so a wrong port or path does no harm.
+ * Identifies what a cluster runs: the store, or an application, optionally with a name. Members reject joining members,
+ * clients and data directories of a different kind, so that a wrong port or path cannot cause damage.
  *
  * <pre>{@code
  * Raft.builder(new Orders(), commands, results).kind(ClusterKind.application("orders"))
  * }</pre>
  *
- * <p>An application without a name matches every application. Older versions of Coracle, and the directories and backups
- * that they wrote, have no kind and match everything. So does a {@link ClusterClient}.
+ * <p>An unnamed application matches every application. Older versions of Coracle, and the directories and backups that
+ * they wrote, have no kind and match every kind. A {@link ClusterClient} also matches every kind.
  */
 public final class ClusterKind {
-    /** An application without a name, which is the default. */
+    /** The kind of a cluster that runs an unnamed application. This is the default. */
     public static final ClusterKind APPLICATION = new ClusterKind(Kinds.APPLICATION);
 
-    /** The store of {@code coracle-store}, which sets this kind itself. */
+    /** The kind of a cluster that runs the store from {@code coracle-store}. The store sets this kind automatically. */
     public static final ClusterKind STORE = new ClusterKind(Kinds.STORE);
 
     private final String text;
@@ -28,9 +28,11 @@ public final class ClusterKind {
     }
 
     /**
-     * An application with a name. A new data directory records the name, and refuses other names from then on.
+     * Returns the kind of a cluster that runs the named application. A new data directory records the name, and cannot
+     * be used with a different name afterward.
      *
-     * @throws IllegalArgumentException unless the name has 1 to 200 characters, is not blank, and has no control characters
+     * @throws IllegalArgumentException if the name is blank, is longer than 200 characters, or contains control
+     *     characters
      */
     public static ClusterKind application(String name) {
         if (name.isBlank() || name.length() > 200 || name.chars().anyMatch(Character::isISOControl)) {
@@ -50,7 +52,10 @@ public final class ClusterKind {
         return text.hashCode();
     }
 
-    /** Returns {@code store}, {@code application} or {@code application:NAME}, as the file {@code cluster} has it. */
+    /**
+     * Returns {@code store}, {@code application} or {@code application:NAME}, as stored in the data directory's
+     * {@code cluster} file.
+     */
     @Override
     public String toString() {
         return text;

@@ -19,69 +19,79 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values as bytes. May be called by any number of threads at once. The bytes are kept in logs and snapshots: a later
- * version must read what an earlier one wrote. Sessions keep encoded results as replicated state, so for one result a codec must
- * produce as many bytes on every member, or throw an exception on every member.
+ * Serializes values to bytes and deserializes them again. Implementations must be thread-safe.
  *
- * @param <T> the values
+ * <p>The bytes are stored in logs and snapshots, so later versions of a codec must be able to read what earlier
+ * versions wrote. Client sessions store encoded results as replicated state, so for a given result, a codec must either
+ * produce the same number of bytes on every member or throw on every member.
+ *
+ * @param <T> the type of the values
  */
 public interface Codec<T extends @Nullable Object> {
-    /** The bytes of a value, in an array that nobody changes afterwards. */
+    /** Serializes a value. The returned array must not be modified afterward. */
     byte[] encode(T value);
 
     /**
-     * The value of some bytes. It must not keep the array.
+     * Deserializes a value. An implementation must not keep a reference to the array.
      *
-     * @throws IllegalArgumentException if the bytes are none of a value
+     * @throws IllegalArgumentException if the bytes are not a valid encoding
      */
     T decode(byte[] bytes);
 
     /**
-     * A codec that expects its own bytes alone, without the wrapping of {@link #nullable}. If the members' results are wrapped,
-     * a {@link RaftClient} with such a codec unwraps them. Any other codec of the application gets the bytes as they are, since
-     * it may unwrap them itself.
+     * Marks a codec that cannot read the null marker that {@link #nullable} adds. If the members encode results with
+     * {@code nullable}, a {@link RaftClient} strips the marker before it calls such a codec. Any other codec receives
+     * the bytes unchanged, because it may handle the marker itself.
      *
-     * @param <T> the values
+     * @param <T> the type of the values
      */
     interface Plain<T> extends Codec<T> {}
 
     /**
-     * A codec of commands whose format grows with Coracle's releases, as the store's does. Members and clients that use it send
-     * a command only after the cluster requires its level. An application's own commands use {@link
-     * RaftBuilder#commandVersion} instead.
+     * A command codec whose format evolves with Coracle's releases, such as the store's codec. Members and clients send
+     * a command only after the cluster requires the command's format level. For Coracle's own modules; applications use
+     * {@link RaftBuilder#commandVersion} instead.
      *
-     * @param <T> the commands
+     * @param <T> the type of the commands
      */
     interface Leveled<T> extends Codec<T> {
-        /** The {@linkplain MemberReport#formatLevel level} that a command needs, from 5 on; otherwise 0. It must be fast. */
+        /**
+         * Returns the {@linkplain MemberReport#formatLevel format level} that the command requires, or 0 if that level
+         * is below 5. This method must be fast.
+         */
         int levelOf(T command);
     }
 
     /**
-     * A codec that passes over the fields that a later version has added to a result. {@link #records} is one. Commands and states are always read
-     * by {@link #decode}, since a member that left out a field would differ from the others.
+     * A codec that ignores unknown fields when it decodes a result, so that older clients can read the results of newer
+     * members. {@link #records} returns such a codec. Commands and states are always read strictly with
+     * {@link #decode}, because a member that ignored a field would diverge from the others.
      *
-     * @param <T> the values
+     * @param <T> the type of the values
      */
     interface LenientForResults<T extends @Nullable Object> extends Codec<T> {
-        /** Like {@link #decode}, for the caller of a command or a query. */
+        /** Deserializes the result of a command or query, ignoring any fields that a later version has added. */
         T decodeResult(byte[] bytes);
     }
 
     /**
-     * A codec that can describe its types, so that an earlier version can pass over new components anywhere in a result.
+     * A codec that can describe its schema (shape), so that an older version can skip new fields anywhere in a result.
      *
-     * @param <T> the values
+     * @param <T> the type of the values
      */
     interface Shaped<T extends @Nullable Object> extends LenientForResults<T> {
-        /** The description. Equal types have equal bytes. */
+        /** Returns this codec's schema in serialized form. Equal types have equal schemas. */
         byte[] shape();
 
-        /** Decodes a result that a codec with another {@link #shape} has written. */
+        /**
+         * Deserializes a result that was written by a codec with a different schema.
+         *
+         * @param writersShape the {@link #shape} of the codec that wrote the bytes
+         */
         T decodeResult(byte[] bytes, byte[] writersShape);
     }
 
-    /** Texts, as UTF-8. Unpaired surrogates and bytes that are no UTF-8 are refused. */
+    /** Returns a codec that encodes strings as UTF-8. It rejects unpaired surrogates and malformed UTF-8. */
     static Codec<String> utf8() {
         return new Plain<>() {
             @Override
@@ -111,7 +121,7 @@ public interface Codec<T extends @Nullable Object> {
         };
     }
 
-    /** Numbers of 64 bits, as eight bytes with the highest first. */
+    /** Returns a codec that encodes a {@code Long} as eight bytes in big-endian order. */
     static Codec<Long> int64() {
         return new Plain<>() {
             @Override
@@ -129,12 +139,15 @@ public interface Codec<T extends @Nullable Object> {
         };
     }
 
-    /** Bytes as they are, copied each way. */
+    /** Returns a codec for raw byte arrays, which copies the array in both directions. */
     static Codec<byte[]> bytes() {
         return new BytesCodec();
     }
 
-    /** No value at all, as no bytes: for state machines whose commands have no results. */
+    /**
+     * Returns a codec for {@code Void}, which encodes to an empty array. Use it for a state machine whose commands have
+     * no results.
+     */
     static Codec<@Nullable Void> nothing() {
         return new Codec<>() {
             @Override
@@ -154,10 +167,11 @@ public interface Codec<T extends @Nullable Object> {
     }
 
     /**
-     * A codec of two functions. What {@code decode} throws, whatever it is, says that the bytes are none of a value.
+     * Returns a codec that delegates to the given functions. Any runtime exception from {@code decode} is reported as
+     * an {@link IllegalArgumentException}, meaning that the bytes are invalid.
      *
-     * @param encode returns an array that nobody changes afterwards
-     * @param decode must not keep the array
+     * @param encode serializes a value to an array that is not modified afterward
+     * @param decode deserializes a value, and must not keep a reference to the array
      */
     static <T extends @Nullable Object> Codec<T> of(
             Function<? super T, byte[]> encode, Function<byte[], ? extends T> decode) {
@@ -182,7 +196,7 @@ public interface Codec<T extends @Nullable Object> {
         };
     }
 
-    /** Numbers of 32 bits, as four bytes with the highest first. */
+    /** Returns a codec that encodes an {@code Integer} as four bytes in big-endian order. */
     static Codec<Integer> int32() {
         return new PlainCodec<>(
                 value -> ByteBuffer.allocate(Integer.BYTES).putInt(value).array(), bytes -> {
@@ -194,7 +208,10 @@ public interface Codec<T extends @Nullable Object> {
                 });
     }
 
-    /** The constants of an enum, as their names in UTF-8: the order of the constants may change, a name must not. */
+    /**
+     * Returns a codec that encodes enum constants by name, in UTF-8. Later versions may reorder the constants, but must
+     * not rename them.
+     */
     static <E extends Enum<E>> Codec<E> enums(Class<E> type) {
         EnumType constants = new EnumType(type);
         return new PlainCodec<>(
@@ -202,19 +219,25 @@ public interface Codec<T extends @Nullable Object> {
                 bytes -> type.cast(constants.constant(utf8().decode(bytes))));
     }
 
-    /** Values or {@code null}: no bytes for {@code null}, else a 1 and the bytes of the value. */
+    /**
+     * Returns a codec that adds support for {@code null} to the given codec. It encodes {@code null} as an empty array,
+     * and any other value as the byte 1 followed by the value's encoding.
+     */
     static <T> Codec<@Nullable T> nullable(Codec<T> codec) {
         return new NullableCodec<>(Objects.requireNonNull(codec, "codec"));
     }
 
-    /** Lists, as the bytes of one element after the other. A list that was decoded belongs to the caller. */
+    /**
+     * Returns a codec for lists, which encodes the elements in order with the given codec. The caller may modify a
+     * decoded list.
+     */
     static <T extends @Nullable Object> Codec<List<T>> list(Codec<T> element) {
         return new ListCodec<>(Objects.requireNonNull(element, "element"));
     }
 
     /**
-     * Records by their components, and sealed interfaces whose permitted types are records, enums or further sealed
-     * interfaces: the usual shape of commands.
+     * Returns a codec for a record, or for a sealed interface whose permitted subtypes are records, enums or other
+     * sealed interfaces. This is the usual way to serialize commands.
      *
      * <pre>{@code
      * sealed interface Command {
@@ -225,58 +248,64 @@ public interface Codec<T extends @Nullable Object> {
      * static final Codec<Command> COMMANDS = Codec.records(Command.class);
      * }</pre>
      *
-     * <p>A component may be of a primitive type or its box, {@code String}, {@code BigDecimal}, {@code BigInteger}, {@code
-     * UUID}, {@code URI}, {@code Currency}, a value of {@code java.time}, an enum, another record, such a sealed interface, or
-     * an array, {@code List}, {@code Set}, {@code Map} or {@code Optional} of these. All but primitive values may be
-     * {@code null}. Equal values have equal bytes, on each machine and with each version of Java. For this, sets and maps are
-     * decoded in an order that depends on their elements alone and not on how they were built: use a {@code List} where the
-     * order says something. Collections that were decoded belong to the caller, who may change them.
+     * <p><b>Supported fields.</b> A field (record component) may be a primitive or its wrapper, a {@code String},
+     * {@code BigDecimal}, {@code BigInteger}, {@code UUID}, {@code URI} or {@code Currency}, a {@code java.time} value,
+     * an enum, another record or sealed interface, or an array, {@code List}, {@code Set}, {@code Map} or
+     * {@code Optional} of these. Every non-primitive field may be {@code null}. Generic records and sealed interfaces
+     * are supported if the field gives their type arguments, as in {@code Page<String>}. Sorted sets and maps
+     * ({@code Sorted}, {@code Navigable} or {@code Tree}) must use natural ordering.
      *
-     * <p>Generic records and sealed interfaces may be components with their type arguments, as in {@code Page<String>}. Sorted
-     * sets and maps ({@code Sorted}, {@code Navigable} or {@code Tree}) must have their natural order. A {@code URI} keeps its
-     * spelling, so equal ones may differ in case. The JDK of every member must know each currency and time zone that is used,
-     * and have the same rules for the zone; an {@code OffsetDateTime} needs no rules.
+     * <p><b>Determinism.</b> Equal values have equal encodings on every machine and Java version. The iteration order
+     * of a decoded set or map therefore depends only on its elements, not on insertion order; use a {@code List} if
+     * order matters. The caller may modify decoded collections. A {@code URI} keeps its spelling, so the encodings of
+     * equal URIs may differ in case. Every member's JDK must know each currency and time zone in use, and must have the
+     * same rules for the zone. An {@code OffsetDateTime} needs no zone rules.
      *
-     * <p>Logs and snapshots keep the bytes, so later versions of the types must be able to read them. A later version may
+     * <p><b>Schema evolution.</b> Encoded values are stored in logs and snapshots, so later versions of the types must
+     * be able to read them. A later version may:
      *
      * <ul>
-     *   <li>add permitted types and constants of enums, and change their order;
-     *   <li>add components at the end of a record. Where the bytes are older, such a component is 0, {@code false}, {@code
-     *       null}, or empty if it is a collection or an {@code Optional}, and the constructor must accept that;
-     *   <li>rename components, and widen them: {@code short} to {@code int}, {@code int} to {@code long}, {@code float} to
+     *   <li>add or reorder permitted subtypes and enum constants;
+     *   <li>add fields at the end of a record. In older data, such a field is 0, {@code false}, {@code null}, or an
+     *       empty collection or {@code Optional}, and the constructor must accept that value;
+     *   <li>rename fields, and widen {@code short} to {@code int}, {@code int} to {@code long}, or {@code float} to
      *       {@code double};
-     *   <li>make a set or a map sorted, if it never had a {@code null} element or key;
-     *   <li>move records to another package, enclosing type or permitted sealed interface.
+     *   <li>make a set or map sorted, if it never contained a {@code null} element or key;
+     *   <li>move a record to another package, enclosing type or permitted sealed interface.
      * </ul>
      *
-     * <p>A later version must not rename or remove a permitted type or a constant, nor remove components, change their
-     * order or put new ones before others. Members of both versions can run together until the first value is proposed
-     * that uses something new. An older member that gets such a value stops and asks for an update, since it must not
-     * skip what others apply. Callers do pass over the unknown last components of a result.
+     * <p>A later version must not rename or remove a permitted subtype or enum constant, and must not remove, reorder
+     * or insert fields. Old and new members can run together until a value that uses something new is proposed. An
+     * older member that receives such a value stops and asks to be upgraded, because it must not skip a command that
+     * others apply. Callers, by contrast, ignore unknown trailing fields of a result.
      *
-     * <p>A member stores the names and types of its commands, results, topics and {@link RaftBuilder#stateCodec state} in its data
-     * directory, also if they are inside {@link #nullable} or {@link #list}. It refuses to start if a component has moved or has
-     * an incompatible type, or a permitted type or constant was renamed; see {@link RaftBuilder#acceptCodecShape}. A removal
-     * at the end, like any other rollback, is noticed only when a value cannot be decoded.
+     * <p><b>Schema check.</b> A member stores the schema of its commands, results, topics and
+     * {@link RaftBuilder#stateCodec state} in its data directory, even if the codec is wrapped in {@link #nullable} or
+     * {@link #list}. The member refuses to start if a field has moved or has an incompatible type, or if a permitted
+     * subtype or constant was renamed; see {@link RaftBuilder#acceptCodecShape}. Removing a trailing field, like any
+     * other rollback, is detected only when a value cannot be decoded.
      *
-     * <p>Decoding calls the constructor of each record. The constructor may refuse values, but by rules that never change:
-     * each member that cannot decode a command stops. A rule that depends on the time or on the state belongs in {@link
-     * StateMachine#apply}.
+     * <p><b>Validation.</b> Decoding calls each record's constructor. The constructor may reject values, but its rules
+     * must never change, because a member that cannot decode a command stops. Validation that depends on the time or
+     * the state belongs in {@link StateMachine#apply}.
      *
-     * <p>The records need not be public. In a module, the package of records that are not both public and exported must be
-     * opened to {@code dev.coracle}. Making the codec inspects the types; keep it in a constant.
+     * <p>The records need not be public. In a named module, a package whose records are not both public and exported
+     * must be opened to {@code dev.coracle}. Creating the codec inspects the types by reflection, so keep it in a
+     * constant.
      *
-     * @throws IllegalArgumentException if a component cannot be encoded; the text names it and what is allowed
+     * @throws IllegalArgumentException if a field has an unsupported type; the message names the field and the
+     *     supported types
      */
     static <T> Codec<T> records(Class<T> type) {
         return new RecordCodec<>(type);
     }
 
     /**
-     * The values, or {@code null}, of {@code Void} or of any reference type that a component of {@link #records} may have, such as {@code
-     * List<Booking>}. It has the same bytes and rules. This is for libraries that find types by reflection.
+     * Returns a codec for {@code Void} or for any reference type that {@link #records} supports as a field, such as
+     * {@code List<Booking>}. The codec accepts {@code null}, and has the same encoding and evolution rules as
+     * {@code records}. For Coracle's own modules; applications do not need this method.
      *
-     * @throws IllegalArgumentException if the type cannot be encoded
+     * @throws IllegalArgumentException if the type is not supported
      */
     static Shaped<@Nullable Object> ofType(Type type) {
         return new TypeCodec(type);

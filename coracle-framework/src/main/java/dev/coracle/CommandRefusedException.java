@@ -3,19 +3,23 @@ package dev.coracle;
 import java.util.Objects;
 
 /**
- * Refuses a command, out of {@link StateMachine#apply(Object)} or a {@link RaftBuilder#commandCheck}. The proposer gets a
- * {@link RaftException} of the kind {@link RaftException.Kind#REFUSED} with this one as its cause, on whichever member it
- * asked; all members continue.
+ * Thrown by {@link StateMachine#apply(Object)} or a {@link RaftBuilder#commandCheck} to reject a command. The caller
+ * receives a {@link RaftException} of kind {@link RaftException.Kind#REFUSED} with this exception as its cause, and all
+ * members keep running. Any other exception from {@code apply} stops the member.
  *
- * <p>The state must not have changed when {@code apply} throws this exception, and whether it does must depend on nothing but
- * the state and the command, as all that {@code apply} does. Any other exception out of {@code apply} stops the member.
+ * <p>{@code apply} must throw this exception before it changes the state, and the decision must be deterministic: it
+ * may depend only on the state and the command.
  */
 public final class CommandRefusedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** @param message why the command is refused, for its proposer */
+    /**
+     * Creates an exception without a stack trace.
+     *
+     * @param message the reason for the refusal, which is passed to the caller that proposed the command
+     */
     public CommandRefusedException(String message) {
-        // A refusal is a result: nobody looks for the place in the code that it came from.
+        // A refusal is an expected result, so it does not need a stack trace.
         super(Objects.requireNonNull(message, "message"), null, false, false);
     }
 

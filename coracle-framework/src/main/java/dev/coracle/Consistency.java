@@ -1,24 +1,29 @@
 package dev.coracle;
 
-/** What a read may see. */
+/** The consistency level of a read, which determines how up to date its result is. */
 public enum Consistency {
     /**
-     * Everything that was acknowledged to anybody before the read began. Costs a round of messages between the leader and
-     * a majority, shared by all reads of a moment.
+     * The read sees every write that was acknowledged before the read started. It costs one round trip between the
+     * leader and a majority, which concurrent reads share.
      */
     LINEARIZABLE,
     /**
-     * Linearizable too, but the leader trusts the clocks and saves the round: for three quarters of an election timeout after the
-     * last one it knows that no other member can lead. A read on another member asks the leader, and costs the way there
-     * and back. Where there is no lease, at first, after a pause in such reads, after the configuration has changed and once
-     * leadership was to be handed over, it is as {@link #LINEARIZABLE}, and its round begins the next lease. While leases
-     * are in use, a dead leader is replaced only after an election timeout.
+     * The read is linearizable, but relies on a leader lease to avoid the round trip to a majority. The lease lasts
+     * three quarters of an election timeout after the last round trip, during which no other member can become leader.
+     * A read on a follower still needs a round trip to the leader.
      *
-     * <p>Safe as long as the clock of no member runs more than a third faster than another's, and as long as no machine
-     * stands still without its monotonic clock going on, as one that is suspended or a virtual one that is moved may do.
-     * All members must have the same ticks.
+     * <p>Without a valid lease, the read behaves like {@link #LINEARIZABLE} and starts a new lease. This happens on the
+     * first read, after a pause in lease reads, after a membership change, and after an attempted leadership transfer.
+     * While leases are in use, a crashed leader is replaced only after a full election timeout.
+     *
+     * <p>Lease reads are safe only if all members have the same tick settings, no member's clock runs more than a third
+     * faster than another's, and no machine is paused while its monotonic clock stands still. Such a pause can occur
+     * when a machine is suspended or a virtual machine is migrated.
      */
     LEASE,
-    /** What this member has applied, which may be old: the member may be behind, or cut off from the others. */
+    /**
+     * The read sees the local member's state without contacting the leader. The result may be outdated, because the
+     * member may be lagging or partitioned from the others.
+     */
     STALE
 }

@@ -7,40 +7,48 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the deletion of a group or a set of shards has dropped beside its state. */
+/** Reports the pending events, messages and timers that were discarded when a group or a set of shards was deleted. */
 public final class DeletionReport {
     private final boolean existed;
     private final Map<String, EffectsStatus> dropped;
     private final Map<String, String> problems;
 
-    /** Coracle creates these; tests may too. */
+    /** Creates a report. Applications need this constructor only in tests. */
     public DeletionReport(boolean existed, Map<String, EffectsStatus> dropped, Map<String, String> problems) {
         this.existed = existed;
         this.dropped = Collections.unmodifiableMap(new TreeMap<>(dropped));
         this.problems = Collections.unmodifiableMap(new TreeMap<>(problems));
     }
 
-    /** Whether there was such a group or set. */
+    /** Returns true if the group or set of shards existed before the deletion. */
     public boolean existed() {
         return existed;
     }
 
-    /** The last status of each group that still had events, messages or timers. Some of its events and messages may have arrived. */
+    /**
+     * Returns the final status of each deleted group that still had pending events, messages or timers, keyed by group
+     * name. Some of those events and messages may have been delivered nevertheless.
+     */
     public Map<String, EffectsStatus> dropped() {
         return dropped;
     }
 
-    /** The groups that may have lost more, each with the reason: it did not answer, or refused messages were on their way back to it. */
+    /**
+     * Returns the groups that may have lost more than {@link #dropped} reports, as a map from group name to reason.
+     * Such a group either did not respond, or had refused messages being returned to it.
+     */
     public Map<String, String> problems() {
         return problems;
     }
 
-    /** The groups that have {@link #problems}. */
+    /** Returns the names of the groups whose losses are not fully known, which are the keys of {@link #problems}. */
     public List<String> unanswered() {
         return List.copyOf(problems.keySet());
     }
 
-    /** One sentence for each loss; empty if no effect was dropped. */
+    /**
+     * Returns one human-readable line for each loss, or an empty list if no events, messages or timers were discarded.
+     */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         dropped.forEach((group, status) -> {

@@ -7,79 +7,99 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that keeps its state in files, so that it may be larger than the heap. Its snapshots are checkpoints: sets of
- * hard-linked files, which cost only what has changed.
+ * A state machine that keeps its state in files, so that the state can be larger than the heap. Its snapshots are
+ * checkpoints: sets of hard-linked files, whose cost depends only on what has changed. The member needs a data
+ * directory and Coracle's native protocol (dialect).
  *
- * <p>The working directory is thrown away at every start and filled from the last checkpoint, and the later commands are
- * applied again. So the machine syncs nothing, stores no log index, and needs no write-ahead log of its own.
+ * <p>At every start, the member discards the working directory, restores it from the latest checkpoint, and replays the
+ * later commands. The state machine therefore does not need to sync files, store a log index, or keep its own
+ * write-ahead log.
  *
- * <p>The applier calls all methods. Commands and queries come only between {@link #open} and {@link #close}. A member that
- * receives a snapshot closes the machine and opens it again, so a query's result must not refer to the engine, as an iterator
- * does. The member needs a data directory and the native dialect.
+ * <p>All methods are called on the thread that applies commands. Commands and queries arrive only between {@link #open}
+ * and {@link #close}. A member that receives a snapshot closes and reopens the state machine, so a query's result must
+ * not refer to the storage engine, as an iterator would.
  *
- * <p>If the disk fails in {@code apply}, throw an {@link java.io.UncheckedIOException}. The member stops, and does not blame the
- * command.
+ * <p>If disk I/O fails in {@code apply}, throw an {@link java.io.UncheckedIOException}. The member then stops without
+ * attributing the failure to the command.
  *
- * <p>To move an application from the heap by a rolling upgrade, keep its {@link #snapshot} and {@link #restore}. They are used
- * until all members have a machine of this kind.
+ * <p>To migrate an in-memory state machine with a rolling upgrade, keep its {@link #snapshot} and {@link #restore}
+ * methods. They are used until all members run a disk state machine.
  *
- * @param <C> the commands
- * @param <R> the results; {@link Void} if there are none
+ * @param <C> the type of the commands
+ * @param <R> the type of the results, or {@link Void} if there are none
  */
 public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMachine<C, R> {
     /**
-     * Opens the state in a directory, which is empty or holds the files of a checkpoint. Whatever the machine keeps on the
-     * heap must be loaded or reset here. An exception stops the member, and {@link #close} is not called.
+     * Opens the state in the given directory, which is either empty or contains the files of a checkpoint. Any
+     * in-memory state must be loaded or reset here. If this method throws, the member stops and {@link #close} is not
+     * called.
      */
     void open(Path directory) throws Exception;
 
     /**
-     * Creates the directory {@code target} with files from which {@link #open} gets all that was applied. Files that never
-     * change should be hard links; others must be copies. No command is applied meanwhile. The member syncs the files.
-     * Names must be printable ASCII without colons and backslashes, and not {@code .coracle-copies}. Empty directories are
-     * not kept.
+     * Creates the directory {@code target} and writes a checkpoint to it, from which {@link #open} can restore the
+     * current state. Immutable files should be hard-linked, and all other files must be copied. No command is applied
+     * during this call, and the member syncs the files afterward.
      *
-     * <p>Whatever this throws, even an {@link Error}, fails only this snapshot.
+     * <p>File names must be printable ASCII without colons or backslashes, and must not be {@code .coracle-copies}.
+     * Empty directories are not preserved. Anything that this method throws, even an {@link Error}, fails only this
+     * snapshot.
      */
     void checkpoint(Path target) throws Exception;
 
     /**
-     * Tells whether the engine never writes to a file again once it is in a checkpoint; it may delete it. A file for which this
-     * holds, and which {@link #checkpoint} has linked, is shared by the checkpoint and the working directory. All others are
-     * copied. A write to a shared file destroys the checkpoint, and the member stops when it notices that. A start does not
-     * read shared files, so the engine must verify what it reads from them.
+     * Returns true if the storage engine never modifies the given file once it is part of a checkpoint; deleting the
+     * file is allowed. If {@link #checkpoint} hard-linked such a file, the checkpoint and the working directory share
+     * it. All other files are copied. The default returns false.
      *
-     * @param file the path below the checkpoint's directory, with {@code /} as the separator
+     * <p>Writing to a shared file corrupts the checkpoint, and the member stops when it detects that. Shared files are
+     * not verified at startup, so the engine must verify what it reads from them.
+     *
+     * @param file the file's path relative to the checkpoint directory, with {@code /} as the separator
      */
     default boolean neverChanges(String file) {
         return false;
     }
 
-    /** Releases the files and ends the engine's threads. Nothing has to be saved. All pinned states are closed before. */
+    /**
+     * Closes the files and stops the storage engine's threads. The state does not have to be saved. Every
+     * {@link PinnedState} has been closed before this method is called.
+     */
     void close() throws Exception;
 
     /**
-     * Pins what {@link Raft#verify} compares, since equal states have unequal files. Members with equal states must write the
-     * same bytes: the content in a fixed order, or a checksum that {@code apply} keeps up to date. By default there is none,
-     * and {@link #snapshot} is compared if it is implemented.
+     * Captures a canonical form of the state for {@link Raft#verify} to compare, which is needed because equal states
+     * can have different files. Members with equal states must write identical bytes, such as the content in a fixed
+     * order or a checksum that {@code apply} maintains. The default returns an empty optional, in which case
+     * {@link #snapshot} is compared if it is implemented.
      */
     default Optional<PinnedState> digest() {
         return Optional.empty();
     }
 
-    /** Only for an application that moves from the heap: pins the state, to be written in the old format. */
+    /**
+     * Captures the state in the format of the application's earlier in-memory state machine. Implement this method only
+     * to migrate such an application to disk. The default throws {@link NotImplementedException}.
+     */
     @Override
     default PinnedState snapshot() {
         throw new NotImplementedException("snapshot");
     }
 
-    /** Only for an application that moves from the heap: reads an old snapshot into the open, empty machine. */
+    /**
+     * Loads a snapshot of the application's earlier in-memory state machine into this open, empty state machine.
+     * Implement this method only to migrate such an application to disk. The default throws
+     * {@link NotImplementedException}.
+     */
     @Override
     default void restore(InputStream in) throws IOException {
         throw new NotImplementedException("restore");
     }
 
-    /** Thrown by the defaults of {@link #snapshot} and {@link #restore}. A wrapper of a machine lets it pass. */
+    /**
+     * Thrown by the default implementations of {@link #snapshot} and {@link #restore}. A wrapper around a disk state
+     * machine must propagate this exception.
+     */
     final class NotImplementedException extends UnsupportedOperationException {
         private static final long serialVersionUID = 1L;
 

@@ -1,13 +1,13 @@
 package dev.coracle;
 
 /**
- * Prints commands for people: in log lines at level debug, and in tools. Without one only the size of a command is
- * ever printed.
+ * Formats commands in human-readable form for debug logging and tools. Without a formatter, only the size of a command
+ * is printed.
  *
- * @param <C> the commands
+ * @param <C> the type of the commands
  */
 @FunctionalInterface
 public interface EntryFormatter<C> {
-    /** A command on one line. May be called by any thread. */
+    /** Returns a one-line description of the command. May be called from any thread. */
     String format(C command);
 }

@@ -5,9 +5,12 @@ import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The entry of the log that holds a command: for {@link StateMachine#apply(Object, EntryInfo)}. */
+/**
+ * Metadata of the log entry that contains a command, such as its index and timestamp. It is passed to
+ * {@link StateMachine#apply(Object, EntryInfo)}.
+ */
 public final class EntryInfo {
-    /** A time that an entry does not have. */
+    /** The value of {@code timeMillis} for an entry without a timestamp. */
     private static final long NO_TIME = Long.MIN_VALUE;
 
     private final long index;
@@ -30,61 +33,77 @@ public final class EntryInfo {
         this.requiredApplicationVersion = requiredApplicationVersion;
     }
 
-    /** An entry for tests of state machines; {@code time} is null for an entry without one. */
+    /**
+     * Creates entry metadata for testing a state machine.
+     *
+     * @param time the entry's timestamp, or null for an entry without one
+     */
     public static EntryInfo of(long index, @Nullable Instant time) {
         return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0, 0, null);
     }
 
-    /** The same entry with another {@link #requiredLevel}. */
+    /** Returns a copy of this entry with the given {@link #requiredLevel}. */
     public EntryInfo withRequiredLevel(int level) {
         return level == requiredLevel
                 ? this
                 : new EntryInfo(index, timeMillis, level, requiredApplicationVersion, effects);
     }
 
-    /** The same entry with another {@link #requiredApplicationVersion}. */
+    /** Returns a copy of this entry with the given {@link #requiredApplicationVersion}. */
     public EntryInfo withRequiredApplicationVersion(int version) {
         return version == requiredApplicationVersion
                 ? this
                 : new EntryInfo(index, timeMillis, requiredLevel, version, effects);
     }
 
-    /** The same entry with {@link #effects}. */
+    /** Returns a copy of this entry that carries the given {@link #effects}. */
     public EntryInfo withEffects(Effects<?> value) {
         return new EntryInfo(index, timeMillis, requiredLevel, requiredApplicationVersion, value);
     }
 
-    /** What an {@code ActiveStateMachine} gets with this entry's command; empty for other machines. */
+    /**
+     * Returns the {@code Effects} that an {@code ActiveStateMachine} receives with this entry's command, or an empty
+     * optional for any other state machine.
+     */
     public Optional<Effects<?>> effects() {
         return Optional.ofNullable(effects);
     }
 
-    /** The entry's place in the log: greater than that of all commands before, and the same on every member. */
+    /**
+     * Returns the entry's log index, which is the same on every member and greater than the index of all earlier
+     * commands.
+     */
     public long index() {
         return index;
     }
 
     /**
-     * The calendar's time on the leader when it took the command, to the millisecond; the same on every member. The time of a
-     * later command may be earlier, as leaders have different clocks, and clocks are set: do not build a lock on it. Entries
-     * of older versions, and those of clusters of raft-rs's dialect, have no time. In a group with effects or keys, a leader whose
-     * calendar is far from the majority's gives the majority's time.
+     * Returns the leader's wall-clock time when it accepted the command, with millisecond precision. The timestamp is
+     * the same on every member. It is absent in entries written by older versions, and in clusters that use the raft-rs
+     * dialect.
+     *
+     * <p>Timestamps are not monotonic, because leaders have different clocks and clocks can be adjusted, so do not base
+     * a lock on them. In a group that uses effects or idempotency keys, a leader whose clock is far from the majority's
+     * uses the majority's time instead.
      */
     public Optional<Instant> time() {
         return timeMillis == NO_TIME ? Optional.empty() : Optional.of(Instant.ofEpochMilli(timeMillis));
     }
 
     /**
-     * The {@linkplain MemberReport#formatLevel level of Coracle} that the cluster requires at this place in the log, or 0. It is the
-     * same on every member, also after a snapshot, and no member of a lower level applies the entry.
+     * Returns the {@linkplain MemberReport#formatLevel format level} of Coracle that the cluster requires at this log
+     * entry, or 0 if there is none. The value is the same on every member, even after a snapshot, and no member with a
+     * lower level applies the entry.
      */
     public int requiredLevel() {
         return requiredLevel;
     }
 
     /**
-     * The {@linkplain RaftBuilder#applicationVersion version of the application} that the group's log requires at this entry, or 0. It is
-     * the same on every member and in every replay, and no older version applies the entry. So a new rule that depends on it begins at one entry.
+     * Returns the {@linkplain RaftBuilder#applicationVersion application version} that the cluster requires at this log
+     * entry, or 0 if there is none. The value is the same on every member and in every replay, and no older version
+     * applies the entry. A state machine can therefore use it to switch to new behavior at the same entry on all
+     * members.
      */
     public int requiredApplicationVersion() {
         return requiredApplicationVersion;

@@ -3,28 +3,31 @@ package dev.coracle;
 import java.util.List;
 
 /**
- * A host's replicas in numbers, as its {@link MemberReport} has them. Later versions may add components: use the accessors.
+ * Counts of a host's replicas by condition, as part of the host's {@link MemberReport}. Later versions may add record
+ * components, so use the accessors rather than the constructor or record patterns.
  *
- * @param groups the groups that exist, as far as the host knows
- * @param leading those that it leads
- * @param stalled those that it leads but cannot serve, because their state machine or the disk hangs, or the disk is full
- * @param leaderless its replicas that are starting, or run without a known leader
- * @param stopped its replicas that have stopped
- * @param behind its replicas that know a leader, but are not ready or do not vote yet
+ * @param groups the number of groups in the cluster, as far as the host knows
+ * @param leading the number of groups that the host leads
+ * @param stalled the number of groups that the host leads but cannot serve, because the state machine or disk hangs, or
+ *     the disk is full
+ * @param leaderless the number of the host's replicas that are starting or have no known leader
+ * @param stopped the number of the host's replicas that have stopped
+ * @param behind the number of the host's replicas that know a leader, but are not ready or not voters yet
  */
 public record GroupCounts(int groups, int leading, int stalled, int leaderless, int stopped, int behind) {
-    /** The value for a single member, and for a host that is silent or whose version does not count. */
+    /** The placeholder for a standalone member, an unresponsive host, or a host that is too old to report counts. */
     public static final GroupCounts UNKNOWN = new GroupCounts(-1, 0, 0, 0, 0, 0);
 
-    /** Whether these are a host's numbers. */
+    /** Returns true if a host reported these counts, and false for {@link #UNKNOWN}. */
     public boolean isKnown() {
         return groups >= 0;
     }
 
     /**
-     * How many groups no host serves as their leader, so that their requests fail.
+     * Returns the number of groups that have no working leader, and whose requests therefore fail.
      *
-     * @param reports those of all hosts. If one answers without numbers, only groups that are known to stall are counted
+     * @param reports the reports of all hosts. If any host responded without counts, only groups known to be stalled
+     *     are counted
      */
     public static int unserved(List<MemberReport> reports) {
         int groups = 0;
@@ -40,8 +43,8 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
             stalled += counts.stalled;
             withoutLeader += counts.leaderless + counts.stopped;
         }
-        // The hosts count at different moments, so a leadership that moves may be missed. Its replicas still know a
-        // leader.
+        // Hosts report at different times, so a leadership transfer can hide a leader. Cap the result by the number of
+        // replicas that know no leader.
         return stalled + (complete ? Math.min(withoutLeader, Math.max(0, groups - led)) : 0);
     }
 }

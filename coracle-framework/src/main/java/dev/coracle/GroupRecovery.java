@@ -4,22 +4,24 @@ import dev.coracle.internal.base.Ids;
 import java.util.List;
 
 /**
- * How {@link HostClient#recover} makes a group anew from one of its replicas. Commands that only the lost or silent replicas had
- * stored are lost, even if they were acknowledged. All that the survivor has stored counts, even if it was not.
+ * Describes how {@link HostClient#recover} rebuilds a group from one surviving replica. Commands that only the lost or
+ * unresponsive replicas had stored are lost, even if they were acknowledged. Everything in the survivor's log is kept,
+ * even if it was never acknowledged.
  *
- * @param survivor the id of the host whose replica has the most recent log
- * @param lastIndex the end of that log
- * @param lost the hosts that were removed, or whose replicas are damaged
- * @param silent the hosts with replicas that do not answer. Starting them first may save commands
+ * @param survivor the ID of the host whose replica has the most recent log
+ * @param lastIndex the last index of the survivor's log
+ * @param lost the IDs of the hosts that were removed or whose replicas are damaged
+ * @param silent the IDs of the unresponsive hosts that have a replica. Starting them before the recovery may save
+ *     commands
  */
 public record GroupRecovery(String group, long survivor, long lastIndex, List<Long> lost, List<Long> silent) {
-    /** Copies the lists. */
+    /** Creates a recovery description with unmodifiable copies of the lists. */
     public GroupRecovery {
         lost = List.copyOf(lost);
         silent = List.copyOf(silent);
     }
 
-    /** The same in words, for an operator. */
+    /** Returns a description for operators of which replica survives and which commands may be lost. */
     public String text() {
         return "\"" + group + "\" goes on from its replica on " + Ids.nameOf(survivor) + ", whose log ends at entry "
                 + lastIndex

@@ -22,20 +22,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link HostClient#restore} is to restore into a running cluster. Immutable. The stream stays open.
+ * Specifies which groups {@link HostClient#restore} restores from a backup into a running cluster, and how. Instances
+ * are immutable, so each option returns a new instance. The backup stream is not closed.
  *
  * <pre>{@code
  * hosts.restore(GroupRestore.ofHosts(in).only("tenant-17").as("tenant-17-monday"));
  * }</pre>
  */
 public final class GroupRestore {
-    /** Null for an {@linkplain #empty empty} group. */
+    /** The backup to read, or null when restoring an {@linkplain #empty empty} group. */
     private final @Nullable InputStream backup;
 
-    /** The type of a single group; null for a backup of hosts. */
+    /** The group type if the backup contains a single group, or null for a backup of hosts. */
     private final @Nullable String type;
 
-    /** Empty for all. */
+    /** The names of the groups to restore, or an empty set to restore all groups. */
     private final Set<String> only;
 
     private final @Nullable String name;
@@ -63,15 +64,16 @@ public final class GroupRestore {
         this.lastEvents = lastEvents;
     }
 
-    /** The groups in a backup of hosts, with the names and types that they had. */
+    /** Creates a request to restore all groups in a backup of hosts, with their original names and types. */
     public static GroupRestore ofHosts(InputStream backup) {
         return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE, last -> {});
     }
 
     /**
-     * A group with the state in the backup of one group, or of a single {@link Raft}.
+     * Creates a request to restore one group from the backup of a single group or of a standalone {@link Raft}.
      *
-     * @param type the {@linkplain GroupType#name name} of a type that the hosts have
+     * @param name the name of the restored group
+     * @param type the {@linkplain GroupType#name name} of a group type that the hosts know
      */
     public static GroupRestore ofGroup(String name, String type, InputStream backup) {
         return new GroupRestore(
@@ -85,7 +87,10 @@ public final class GroupRestore {
                 last -> {});
     }
 
-    /** An empty state for a group or shard that exists, but has neither a replica nor a backup left. It needs {@link #replacing}. */
+    /**
+     * Creates a request to reset an existing group or shard to an empty state, for when neither a replica nor a backup
+     * is left. It must be combined with {@link #replacing}.
+     */
     public static GroupRestore empty(String group) {
         return new GroupRestore(
                 null,
@@ -98,7 +103,12 @@ public final class GroupRestore {
                 last -> {});
     }
 
-    /** Only some groups of a backup of hosts. The name of a set stands for all its shards. */
+    /**
+     * Returns a request that restores only the named groups from a backup of hosts. The name of a set of shards selects
+     * all its shards.
+     *
+     * @throws IllegalArgumentException if no name is given, or this request was not created by {@link #ofHosts}
+     */
     public GroupRestore only(String... groups) {
         if (groups.length == 0 || type != null || backup == null) {
             throw new IllegalArgumentException("only: needs at least one name, and a backup of hosts");
@@ -107,34 +117,46 @@ public final class GroupRestore {
                 backup, null, new TreeSet<>(List.of(groups)), name, replaces, publishes, revisions, lastEvents);
     }
 
-    /** Gives the only group, which may be a shard, another name. As a copy, it does not deliver the original's pending messages. */
+    /**
+     * Returns a request that restores a single group or shard as a copy under a new name. The copy does not deliver the
+     * original's pending messages.
+     */
     public GroupRestore as(String newName) {
         return new GroupRestore(
                 backup, type, only, GroupNames.require("as", newName), replaces, publishes, revisions, lastEvents);
     }
 
-    /** Replaces groups that exist, <b>and loses their present state</b>. Their clients go on. Without this, they are refused. */
+    /**
+     * Returns a request that overwrites existing groups, <b>whose current state is lost</b>. Their clients keep
+     * working. Without this option, restoring a group that exists is refused.
+     */
     public GroupRestore replacing() {
         return new GroupRestore(backup, type, only, name, true, publishes, revisions, lastEvents);
     }
 
-    /** Lets the groups publish their events at once. Otherwise they wait for {@link EffectsControl#releasePublishers}. */
+    /**
+     * Returns a request that lets the restored groups publish their events immediately. By default, publishing is
+     * suspended until {@link EffectsControl#releasePublishers} is called.
+     */
     public GroupRestore publishing() {
         return new GroupRestore(backup, type, only, name, replaces, true, revisions, lastEvents);
     }
 
-    /** Chooses the revisions at which restored stores go on. */
+    /** Returns a request with the given policy for the revision numbers at which restored stores continue. */
     public GroupRestore revisions(StoreRevisions value) {
         return new GroupRestore(
                 backup, type, only, name, replaces, publishes, Objects.requireNonNull(value, "revisions"), lastEvents);
     }
 
-    /** Tells the last event of each group with effects, on the restoring thread, when the restore has taken effect. */
+    /**
+     * Returns a request that reports the last restored event of each group that uses effects. The listener is called on
+     * the restoring thread, after the restore has taken effect.
+     */
     public GroupRestore onLastEvent(Consumer<LastEvent> listener) {
         return new GroupRestore(backup, type, only, name, replaces, publishes, revisions, lastEvents.andThen(listener));
     }
 
-    /** Returns the names of the restored groups. */
+    /** Runs the restore, and returns the names of the restored groups. */
     List<String> run(LiveRestore restore) throws IOException {
         if (backup == null) {
             List<String> groups = List.of(Objects.requireNonNull(name));

@@ -3,26 +3,32 @@ package dev.coracle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A library's part of one start of a replica, for {@link GroupType#ofService}. The store of locks is such a service: it checks
- * commands against its machine, and its leader proposes the expiry of leases. Applications rarely need one.
+ * A state machine together with the logic that runs beside it, for one start of a replica; see
+ * {@link GroupType#ofService}. For example, the store's service validates commands and proposes the expiry of leases.
+ * For Coracle's own modules; applications do not need this interface.
  *
- * <p>The futures of a service's replicas and of its host's client complete on {@linkplain World.Threads#reserved reserved}
- * threads, and never on the host's {@link RaftHostBuilder#callbackExecutor}.
+ * <p>The futures of a service's replicas, and of its client on the host, complete on
+ * {@linkplain World.Threads#reserved reserved} threads rather than on the host's
+ * {@link RaftHostBuilder#callbackExecutor}.
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <S> the type of the state machine
  */
 public interface GroupService<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    /** The replica's new, empty machine; the same at each call. */
+    /** Returns the replica's state machine, which is initially empty. Every call must return the same instance. */
     S machine();
 
-    /** Refuses a command before it enters the log, after the type's {@link GroupType#commandCheck} and by the same rules. */
+    /**
+     * Validates a command before it is appended to the log, and throws {@link CommandRefusedException} to reject it.
+     * This check runs after the group type's {@link GroupType#commandCheck}, under the same rules.
+     */
     default void check(C command) {}
 
     /**
-     * Called once if the replica starts, perhaps before it has restored its snapshot. It must not block, and what it throws
-     * stops the replica. Whatever it begins must end when {@link Raft#stopped} completes.
+     * Called once when the replica starts, possibly before its snapshot has been restored. This method must not block,
+     * and an exception stops the replica. Any background work that it starts must end when {@link Raft#stopped}
+     * completes.
      */
     default void start(Raft<C, R, S> replica) {}
 }

@@ -4,24 +4,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a host knows about one group and its own replica. Later versions may add components: use the accessors.
+ * One host's view of a group and of its own replica of that group. Later versions may add record components, so use the
+ * accessors rather than the constructor or record patterns.
  *
  * @param name the group's name
- * @param type the name of its {@link GroupType}
- * @param clusterId the group's own cluster id; 0 until the group is created
- * @param state the state of this host's replica
- * @param leader the id of the host whose replica leads; 0 if none is known
- * @param term the replica's term; 0 unless it runs
- * @param commit the last index that the replica knows to be committed; 0 unless it runs
- * @param applied the last index that the replica has applied; 0 unless it runs
- * @param voters the ids of the hosts whose replicas vote, ascending; empty unless the replica runs
- * @param toleratedFailures on the leader, how many more voters may fail before commits stop; otherwise -1
- * @param problem why the replica does not run, and what to do
- * @param warnings the running replica's {@link RaftStatus#warnings}; empty if its host's version does not say
- * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its host's
- *     version does not say
- * @param timers the running replica's pending timers; 0 if its host's version does not say
- * @param keys the keys of commands that the running replica keeps; 0 if its host's version does not say
+ * @param type the name of the group's {@link GroupType}
+ * @param clusterId the group's own cluster ID, or 0 until the group has been created
+ * @param state the lifecycle state of this host's replica
+ * @param leader the ID of the host that leads the group, or 0 if no leader is known
+ * @param term the replica's term, or 0 if it is not running
+ * @param commit the last index that the replica knows to be committed, or 0 if it is not running
+ * @param applied the last index that the replica has applied, or 0 if it is not running
+ * @param voters the sorted IDs of the hosts with voting replicas; empty if the replica is not running
+ * @param toleratedFailures on the leader, the number of additional voters that can fail before commits stop; otherwise
+ *     -1
+ * @param problem why the replica is not running, and how to fix that
+ * @param warnings the running replica's {@link RaftStatus#warnings}; empty if the host is too old to report them
+ * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or
+ *     if the host is too old to report it
+ * @param timers the number of the running replica's pending timers; 0 if the host is too old to report it
+ * @param keys the number of idempotency keys that the running replica stores; 0 if the host is too old to report it
  */
 public record GroupStatus(
         String name,
@@ -39,23 +41,26 @@ public record GroupStatus(
         String unreadyReason,
         long timers,
         long keys) {
-    /** The state of a replica. */
+    /** The lifecycle state of a replica on a host. */
     public enum State {
-        /** It waits for its group to be created, for its host to be added, or for its turn to start. */
+        /**
+         * The replica is waiting for its group to be created, for its host to be added to the group, or for other
+         * replicas on the host to start first.
+         */
         STARTING,
-        /** It takes part in its group. */
+        /** The replica is running and participating in its group. */
         RUNNING,
-        /** It was closed, has failed, or its host does not have the group's type. */
+        /** The replica was closed or has failed, or its host does not know the group's type. */
         STOPPED
     }
 
-    /** Copies the lists. */
+    /** Creates a status with unmodifiable copies of the lists. */
     public GroupStatus {
         voters = List.copyOf(voters);
         warnings = List.copyOf(warnings);
     }
 
-    /** A status without timers and keys. */
+    /** Creates a status in which the counts of timers and idempotency keys are 0. */
     public GroupStatus(
             String name,
             String type,
@@ -88,7 +93,9 @@ public record GroupStatus(
                 0);
     }
 
-    /** A status without warnings and readiness. */
+    /**
+     * Creates a status without warnings or an unready reason, in which the counts of timers and idempotency keys are 0.
+     */
     public GroupStatus(
             String name,
             String type,

@@ -19,20 +19,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What groups of a {@link RaftHost} run: a state machine, its codecs, and the settings that belong to them. Immutable: each
- * setting returns a new type.
+ * Defines a type of Raft group for a {@link RaftHost}: its state machine, its codecs and related settings. Instances
+ * are immutable, so each configuration method returns a new instance.
  *
  * <pre>{@code
  * static final GroupType<Long, Long, Counter> COUNTER =
  *         GroupType.of("counter", group -> new Counter(), Codec.int64(), Codec.int64()).snapshotEntries(10_000);
  * }</pre>
  *
- * <p>A group keeps the name of its type for good, and whether its machine is a {@link DiskStateMachine}. To move it to the disk,
- * {@linkplain HostClient#restore restore} its backup into a new cluster that declares it so.
+ * <p>An existing group can change neither its type name nor whether its state machine is a {@link DiskStateMachine}. To
+ * migrate a group to disk, {@linkplain HostClient#restore restore} its backup into a new cluster that declares the
+ * group with a disk state machine.
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <S> the type of the state machine
  */
 public final class GroupType<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final TypeSettings<C, R, S> type;
@@ -42,11 +43,12 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Creates a type with the default settings.
+     * Creates a group type with default settings.
      *
-     * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit; the same on all hosts and clients
-     * @param machines gets a group's name and returns a new, empty machine; called for each start of a replica. A
-     *     host's start also calls it for the first group of each declaration, and fails if it throws
+     * @param name the type's name, which must be the same on all hosts and clients: 1 to 100 ASCII letters, digits,
+     *     dots, hyphens and underscores, beginning with a letter or digit
+     * @param machines creates an empty state machine for the given group name, each time a replica starts. At startup,
+     *     a host also calls it for the first group of each declaration, and fails to start if it throws
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(
             String name, Function<String, ? extends S> machines, Codec<C> commands, Codec<R> results) {
@@ -55,9 +57,10 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Creates the type of a library's service, with its {@link #ownApplier}; otherwise as {@link #of}.
+     * Creates a group type like {@link #of} whose replicas each run a {@link GroupService}, with {@link #ownApplier}
+     * enabled. For Coracle's own modules; applications do not need this method.
      *
-     * @param services gets the host's world and returns a new service; called for each start of a replica
+     * @param services creates a service in the host's runtime environment, each time a replica starts
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofService(
             String name,
@@ -91,27 +94,32 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return new TypeSettings.Parts<>(machine, service, service::check);
     }
 
-    /** The name that the hosts record for each group of this type. */
+    /** Returns this type's name, which the hosts record for each group of the type. */
     public String name() {
         return type.name();
     }
 
-    /** Creates an empty machine for a group, which no host runs. For tests. */
+    /** Creates an empty state machine for the given group name, without running it on a host. Intended for tests. */
     public S newMachine(String group) {
         return type.parts().apply(group, World.real()).machine();
     }
 
-    /** The group or the set of shards of this type that has a name, as a recipient of messages. Call it after {@link #commandVersion}. */
+    /**
+     * Returns an address for sending messages to the named group or set of shards of this type. Set
+     * {@link #commandVersion} first, because the recipient captures that setting.
+     */
     public Recipient<C> recipient(String name) {
         return new Recipient<>(name, name(), type.template().commands, type.template().commandVersion, -1);
     }
 
     /**
-     * How many hosts have a replica of each group. By default all have one. The hosts choose the places, and move replicas when
-     * hosts come and go. Groups that exist take a new number once all hosts have it. From the first use on, hosts of versions
-     * without this setting cannot join or return.
+     * Returns a copy of this type with the given number of replicas per group (the replication factor). By default,
+     * every host has a replica. The hosts place the replicas automatically, and move them when hosts join or leave.
      *
-     * @param value 1 to 32, usually 3. Groups have fewer while there are fewer hosts
+     * <p>Existing groups adopt a changed number once all hosts are configured with it. After this setting has been
+     * used, hosts whose Coracle version does not support it cannot join or rejoin.
+     *
+     * @param value from 1 to 32, usually 3. Groups have fewer replicas while there are not enough hosts
      */
     public GroupType<C, R, S> replicas(int value) {
         if (value < 1 || value > CatalogueState.MAX_HOSTS) {
@@ -122,97 +130,149 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return with(changed);
     }
 
-    /** What the groups run, as {@link RaftBuilder#kind}. A group keeps the kind with which it was first declared. */
+    /**
+     * Returns a copy of this type with the given cluster kind, as described for {@link RaftBuilder#kind}. A group keeps
+     * the kind with which it was first declared.
+     */
     public GroupType<C, R, S> kind(ClusterKind value) {
         return with(builder -> builder.kind(value));
     }
 
-    /** Refuses commands before they enter the log, as {@link RaftBuilder#commandCheck}. */
+    /**
+     * Returns a copy of this type that validates commands before they are appended to the log, as described for
+     * {@link RaftBuilder#commandCheck}.
+     */
     public GroupType<C, R, S> commandCheck(Consumer<? super C> value) {
         return with(builder -> builder.commandCheck(value));
     }
 
-    /** Tells which {@link RaftHostBuilder#applicationVersion} a command needs, as {@link RaftBuilder#commandVersion}. */
+    /**
+     * Returns a copy of this type with a function that gives the {@link RaftHostBuilder#applicationVersion} that each
+     * command requires, as described for {@link RaftBuilder#commandVersion}.
+     */
     public GroupType<C, R, S> commandVersion(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandVersion(value));
     }
 
-    /** Tells which level of Coracle a command needs, as {@link RaftBuilder#commandLevel}. */
+    /**
+     * Returns a copy of this type with a function that gives the Coracle format level that each command requires, as
+     * described for {@link RaftBuilder#commandLevel}. For Coracle's own modules; applications do not need this method.
+     */
     public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandLevel(value));
     }
 
-    /** The {@link RaftHostBuilder#applicationVersion} with which effects begin, as {@link RaftBuilder#effectsSince}. */
+    /**
+     * Returns a copy of this type whose effects are enabled from the given {@link RaftHostBuilder#applicationVersion}
+     * onward, as described for {@link RaftBuilder#effectsSince}.
+     */
     public GroupType<C, R, S> effectsSince(int value) {
         return with(builder -> builder.effectsSince(value));
     }
 
     /**
-     * The limit on each group's effects, as {@link RaftBuilder#maxEffectBytes}. By default all groups of a host share a quarter of
-     * its heap for events and messages, another for timers, and a third one for keys. One group gets a quarter of what the others
-     * leave of each.
+     * Returns a copy of this type with a per-group memory limit for pending effects, as described for
+     * {@link RaftBuilder#maxEffectBytes}.
+     *
+     * <p>By default, all groups on a host share three budgets of a quarter of the heap each: one for events and
+     * messages, one for timers, and one for idempotency keys. A single group may use a quarter of what the other groups
+     * leave free in each budget.
      */
     public GroupType<C, R, S> maxEffectBytes(long value) {
         return with(builder -> builder.maxEffectBytes(value));
     }
 
-    /** Tells which commands a full group still takes, also as messages; see {@link RaftBuilder#addsNoEffects}. */
+    /**
+     * Returns a copy of this type with a predicate that identifies commands that add no effects. A group accepts such
+     * commands, including as messages, even when it has reached its limit for pending effects.
+     *
+     * @see RaftBuilder#addsNoEffects
+     */
     public GroupType<C, R, S> addsNoEffects(Predicate<? super C> value) {
         return with(builder -> builder.addsNoEffects(value));
     }
 
-    /** How long a key is kept, as {@link RaftBuilder#keepKeys}. The default is {@link RaftHostBuilder#keepKeys}. */
+    /**
+     * Returns a copy of this type that retains idempotency keys (request keys) for the given time, as described for
+     * {@link RaftBuilder#keepKeys}. The default is the host's {@link RaftHostBuilder#keepKeys}.
+     */
     public GroupType<C, R, S> keepKeys(Duration value) {
         return with(builder -> builder.keepKeys(value));
     }
 
-    /** Hears of the requests to these groups, in place of the {@link RaftHostBuilder#requestObserver} of a host or client. */
+    /**
+     * Returns a copy of this type with an observer for requests to its groups. The observer replaces the
+     * {@link RaftHostBuilder#requestObserver} of the host or client for these groups.
+     */
     public GroupType<C, R, S> requestObserver(RequestObserver value) {
         return with(builder -> builder.requestObserver(value));
     }
 
-    /** How large a command may be, as {@link RaftBuilder#maxEntryBytes}. */
+    /**
+     * Returns a copy of this type with the given maximum size of an encoded command, in bytes.
+     *
+     * @see RaftBuilder#maxEntryBytes
+     */
     public GroupType<C, R, S> maxEntryBytes(int value) {
         return with(builder -> builder.maxEntryBytes(value));
     }
 
     /**
-     * After how many entries a snapshot is taken, as {@link RaftBuilder#snapshotEntries}. For a state on the heap, the default
-     * falls to 5,000 once the last snapshot is a second old.
+     * Returns a copy of this type that takes a snapshot after the given number of log entries, as described for
+     * {@link RaftBuilder#snapshotEntries}. For an in-memory state machine, the default drops to 5,000 entries once the
+     * last snapshot is a second old.
      */
     public GroupType<C, R, S> snapshotEntries(long value) {
         return with(builder -> builder.snapshotEntries(value));
     }
 
     /**
-     * After how many bytes of entries a snapshot is taken, as {@link RaftBuilder#snapshotBytes}. The default falls to 1/512 of
-     * the disk's free space if that is less, so that the logs of all groups fit.
+     * Returns a copy of this type that takes a snapshot after the given number of bytes of log entries, as described
+     * for {@link RaftBuilder#snapshotBytes}. The default is capped at 1/512 of the free disk space, so that the logs of
+     * all groups fit on the disk.
      */
     public GroupType<C, R, S> snapshotBytes(long value) {
         return with(builder -> builder.snapshotBytes(value));
     }
 
-    /** How long after a snapshot the next one is taken, as {@link RaftBuilder#snapshotInterval}. */
+    /**
+     * Returns a copy of this type with the given maximum time between snapshots.
+     *
+     * @see RaftBuilder#snapshotInterval
+     */
     public GroupType<C, R, S> snapshotInterval(Duration value) {
         return with(builder -> builder.snapshotInterval(value));
     }
 
-    /** How many entries before a snapshot are kept, as {@link RaftBuilder#catchUpEntries}. */
+    /**
+     * Returns a copy of this type that retains the given number of log entries before a snapshot, for replicas that lag
+     * behind.
+     *
+     * @see RaftBuilder#catchUpEntries
+     */
     public GroupType<C, R, S> catchUpEntries(int value) {
         return with(builder -> builder.catchUpEntries(value));
     }
 
-    /** Names the codec of the snapshots, as {@link RaftBuilder#stateCodec}. */
+    /**
+     * Returns a copy of this type that declares the codec of its snapshots, so that incompatible schema changes are
+     * detected at startup.
+     *
+     * @see RaftBuilder#stateCodec
+     */
     public GroupType<C, R, S> stateCodec(Codec<?> value) {
         return with(builder -> builder.stateCodec(value));
     }
 
     /**
-     * Names a further codec whose bytes the groups keep, so that its types are checked at a start like those of the {@link #stateCodec}.
+     * Returns a copy of this type that declares an additional codec for stored data, whose schema is checked at startup
+     * like that of the {@link #stateCodec}.
      *
-     * <p>A type with such codecs also remembers what was removed from its records, and refuses anything else in that place.
+     * <p>A type with such codecs also remembers fields that were removed from its records, and rejects a different
+     * field in the same position.
      *
-     * @param role identifies it in later versions and in errors, such as {@code bookings}
+     * @param role a stable name for the codec, such as {@code bookings}, which identifies it across versions and in
+     *     error messages
      */
     public GroupType<C, R, S> namedCodec(String role, Codec<?> value) {
         Settings<C, R, S> changed = type.template().copy();
@@ -222,25 +282,39 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return with(changed);
     }
 
-    /** Allows a start after the types of {@link Codec#records} have changed, as {@link RaftBuilder#acceptCodecShape}. */
+    /**
+     * Returns a copy of this type that allows a host to start despite an incompatible schema change in
+     * {@link Codec#records}. No data is converted.
+     *
+     * @see RaftBuilder#acceptCodecShape
+     */
     public GroupType<C, R, S> acceptCodecShape(String shapeId) {
         return with(builder -> builder.acceptCodecShape(shapeId));
     }
 
-    /** Prints commands in log lines of level debug, as {@link RaftBuilder#formatter}. */
+    /**
+     * Returns a copy of this type with a formatter that prints commands in debug logs.
+     *
+     * @see RaftBuilder#formatter
+     */
     public GroupType<C, R, S> formatter(EntryFormatter<C> value) {
         return with(builder -> builder.formatter(value));
     }
 
-    /** Prints the state in log lines of level debug, as {@link RaftBuilder#snapshotFormatter}. */
+    /**
+     * Returns a copy of this type with a formatter that prints the state in debug logs.
+     *
+     * @see RaftBuilder#snapshotFormatter
+     */
     public GroupType<C, R, S> snapshotFormatter(Function<? super S, String> value) {
         return with(builder -> builder.snapshotFormatter(value));
     }
 
     /**
-     * Adds a listener to each replica, as {@link RaftBuilder#listener}. May be called several times.
+     * Returns a copy of this type that adds a listener to each replica, as described for {@link RaftBuilder#listener}.
+     * Call this method repeatedly to add several listeners.
      *
-     * @param listeners gets a group's name; called for each start of a replica
+     * @param listeners creates a listener for the given group name, each time a replica starts
      */
     public GroupType<C, R, S> listener(Function<String, ? extends RaftListener> listeners) {
         List<Function<String, ? extends RaftListener>> all = Stream.concat(
@@ -251,8 +325,9 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Whether each replica applies its commands on a thread of its own, so that it never waits for the machines of other groups.
-     * For a few groups on which others depend, such as locks. By default the host's groups share a pool.
+     * Returns a copy of this type that sets whether each replica applies commands on a dedicated thread, so that it
+     * never waits for other groups' state machines. Enable this for the few groups that others depend on, such as
+     * locks. By default, a host's groups share a thread pool.
      */
     public GroupType<C, R, S> ownApplier(boolean value) {
         return new GroupType<>(

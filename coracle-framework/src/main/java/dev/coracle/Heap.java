@@ -1,19 +1,19 @@
 package dev.coracle;
 
 /**
- * The heap of a member's process, with what decides how much of it an object takes. Later versions may add components: use
- * the accessors.
+ * The size and layout of a member's JVM heap, which determine how much memory an object needs. Later versions may add
+ * record components, so use the accessors rather than the constructor or record patterns.
  *
- * @param maxBytes the most that it can hold; 0 if that is not known
- * @param compressedReferences whether a reference takes four bytes instead of eight
- * @param regionBytes the size of the regions into which the collector divides it, or 0 if it is in one piece. An array takes
- *     whole regions if it is larger than half of one.
+ * @param maxBytes the maximum heap size, or 0 if it is unknown
+ * @param compressedReferences whether references take four bytes instead of eight
+ * @param regionBytes the garbage collector's region size, or 0 if it does not use regions. An array larger than half a
+ *     region occupies whole regions
  */
 public record Heap(long maxBytes, boolean compressedReferences, long regionBytes) {
-    /** The heap of a member that states none. */
+    /** The placeholder for a member that does not report its heap. */
     public static final Heap UNKNOWN = new Heap(0, false, 0);
 
-    /** Whether the member has stated it. */
+    /** Returns true if the member reported its heap size. */
     public boolean isKnown() {
         return maxBytes > 0;
     }

@@ -44,8 +44,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Uses and administers the groups of {@link RaftHost}s from another process. It needs the address of one host, finds each group
- * and its leader by itself, and has one connection for each host, however many groups it uses. Any thread may call.
+ * A client for using and administering the groups of a cluster of {@link RaftHost}s from another process. Given the
+ * address of one host, it finds each group and its leader automatically. It opens one connection per host, regardless
+ * of the number of groups. This class is thread-safe.
  *
  * <pre>{@code
  * try (HostClient hosts = HostClient.builder().addresses("10.0.0.1:60061", "10.0.0.2:60061").open()) {
@@ -53,16 +54,16 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>It stays with its cluster as a {@link RaftClient} does. A group that is flooded or blocked, or whose codec blocks, delays no
- * other group. Under {@link RaftHostBuilder#certificateRoles}, everything but {@link #client}, {@link #shards} and
- * {@link #members} needs an administrator's certificate.
+ * <p>Like a {@link RaftClient}, it never switches to a different cluster. A group that is overloaded or blocked, or
+ * whose codec blocks, does not delay other groups. If the hosts use {@link RaftHostBuilder#certificateRoles}, all
+ * methods except {@link #client}, {@link #shards} and {@link #members} require an administrator's certificate.
  */
 public final class HostClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long MAX_OPERATOR_BYTES = 1 << 20;
     private static final Pattern SHARD_NUMBER = Pattern.compile("/\\d{1,9}$");
 
-    /** Collects the settings of a client. Only the addresses have no default. */
+    /** A builder for a {@link HostClient}. Only the addresses are required. */
     public static final class Builder {
         private final List<String> addresses = new ArrayList<>();
         private String clusterName = "";
@@ -76,7 +77,8 @@ public final class HostClient implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Where hosts listen, each {@code host:port}. One that answers is enough, and names the others.
+         * Adds the {@code host:port} addresses of hosts. One reachable host is enough, because the client discovers the
+         * others from it.
          *
          * @throws IllegalArgumentException if an address is invalid
          */
@@ -84,7 +86,12 @@ public final class HostClient implements AutoCloseable {
             return addresses(List.of(values));
         }
 
-        /** The same from a list. */
+        /**
+         * Adds a list of {@code host:port} addresses of hosts. One reachable host is enough, because the client
+         * discovers the others from it.
+         *
+         * @throws IllegalArgumentException if an address is invalid
+         */
         public Builder addresses(List<String> values) {
             values.forEach(value -> HostAndPort.require("addresses", value, 1));
             addresses.addAll(values);
@@ -92,7 +99,8 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Accepts only hosts with this {@link RaftHost#clusterName}. By default the first cluster with a leader is accepted.
+         * Restricts the client to hosts with the given {@link RaftHost#clusterName}. By default, the client uses the
+         * first cluster that has a leader.
          *
          * @throws IllegalArgumentException if the name is blank
          */
@@ -101,13 +109,13 @@ public final class HostClient implements AutoCloseable {
             return this;
         }
 
-        /** Encrypts the connections, as hosts with TLS require. */
+        /** Sets the TLS credentials for connections to the hosts. They are required if the hosts use TLS. */
         public Builder tls(ChannelCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
         }
 
-        /** How long a request may take that names no time of its own. Greater than 0, default 5 s. */
+        /** Sets the timeout for requests that do not specify their own. Must be positive. The default is 5 seconds. */
         public Builder requestTimeout(Duration value) {
             if (value.compareTo(Duration.ZERO) <= 0) {
                 throw new IllegalArgumentException("requestTimeout: " + value + " must be greater than 0");
@@ -116,27 +124,41 @@ public final class HostClient implements AutoCloseable {
             return this;
         }
 
-        /** Whether a query is sent to a second leader, as {@link RaftClient.Builder#repeatLostQueries}. Default true. */
+        /**
+         * Sets whether a query is retried on the next leader if the first leader fails before it responds. The default
+         * is true.
+         *
+         * @see RaftClient.Builder#repeatLostQueries
+         */
         public Builder repeatLostQueries(boolean value) {
             repeatLostQueries = value;
             return this;
         }
 
-        /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
+        /**
+         * Sets the executor that runs the callbacks of returned futures. By default, callbacks run on Coracle's own
+         * threads.
+         *
+         * @see RaftBuilder#callbackExecutor
+         */
         public Builder callbackExecutor(Executor value) {
             callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
             return this;
         }
 
-        /** Hears of each command and query, for traces. By default nobody does. */
+        /**
+         * Sets an observer that is notified of each command and query, for example for tracing. By default there is
+         * none.
+         */
         public Builder requestObserver(RequestObserver value) {
             requestObserver = new GuardedRequestObserver(value);
             return this;
         }
 
         /**
-         * How many bytes of requests may be under way to all groups together. One group gets a quarter of what the others leave.
-         * Default 64 MiB; raised to 16 times the largest {@link GroupType#maxEntryBytes} in use.
+         * Sets the maximum total size, in bytes, of in-flight requests to all groups. A single group may use a quarter
+         * of what the other groups leave free. The default is 64 MiB. The limit is raised to at least 16 times the
+         * largest {@link GroupType#maxEntryBytes} in use.
          */
         public Builder maxPendingBytes(long value) {
             if (value <= 0) {
@@ -147,15 +169,19 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Opens the client. No host is asked before the first request.
+         * Creates the client. It does not contact any host until the first request.
          *
-         * @throws IllegalArgumentException if there is no address
+         * @throws IllegalArgumentException if no address was set
          */
         public HostClient open() {
             return open(World.real());
         }
 
-        /** Opens the client in another world, a simulated one for example. */
+        /**
+         * Creates the client in the given runtime environment, such as a simulation.
+         *
+         * @throws IllegalArgumentException if no address was set
+         */
         public HostClient open(World world) {
             if (addresses.isEmpty()) {
                 throw new IllegalArgumentException("addresses: there must be at least one");
@@ -164,7 +190,6 @@ public final class HostClient implements AutoCloseable {
         }
     }
 
-    /** Shards, and the type for which they were made. */
     private final ClientOrigin root;
 
     private final PendingRequests rootRequests;
@@ -195,18 +220,20 @@ public final class HostClient implements AutoCloseable {
         this.world = world;
     }
 
-    /** Begins to configure a client. */
+    /** Returns a new builder for a host client. */
     public static Builder builder() {
         return new Builder();
     }
 
     /**
-     * A client of one group, which may be a shard. It ends with this client; closing it has no effect. No host is asked before its
-     * first request, which fails as {@code REFUSED} if there is no such group of this type and kind. Its {@link
-     * RaftClient#members} are the hosts of its replicas. Once it has found its group, it never reaches
-     * a successor of the same name. Call this again after it has failed for that reason.
+     * Returns a client for one group or shard. This method sends no request; if no group with this name, type and kind
+     * exists, the first request fails as {@code REFUSED}. The returned client is closed together with this client, so
+     * closing it directly has no effect. Its {@link RaftClient#members} are the hosts of the group's replicas.
      *
-     * @throws IllegalArgumentException if no group can have this name
+     * <p>Once the client has found its group, it stays bound to that group. If the group is deleted and created again,
+     * requests fail; call this method again to reach the new group.
+     *
+     * @throws IllegalArgumentException if the name is not a valid group name
      */
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         GroupNames.require("name", SHARD_NUMBER.matcher(name).replaceFirst(""));
@@ -214,17 +241,17 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * The {@linkplain #client clients} of a set of shards. The first call for a name waits until a host has told their number, at
-     * most for {@link Builder#requestTimeout}.
+     * Returns the {@linkplain #client clients} for a set of shards. The first call for a name blocks for up to
+     * {@link Builder#requestTimeout} while it asks a host for the number of shards.
      *
-     * @throws IllegalArgumentException if no set can have this name
-     * @throws RaftException if there are no such shards of this type and kind, or no host answers in time
+     * @throws IllegalArgumentException if the name is not a valid name for a set of shards
+     * @throws RaftException if no shards with this name, type and kind exist, or no host responds in time
      */
     @SuppressWarnings("unchecked") // The shards were made for the same type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         KnownShards known = knownShards.get(name);
         if (known != null && known.isDeleted().getAsBoolean()) {
-            // The other shards may not have noticed yet.
+            // One shard was deleted, so drop the whole set. The clients of the other shards may not have noticed yet.
             forget(name);
         } else if (known != null && known.type().equals(type)) {
             return (Shards<C, R>) known.shards();
@@ -247,24 +274,44 @@ public final class HostClient implements AutoCloseable {
                 type.settings(), group.requests(), group.gate(), nonces, calls::checkAdministrator, group::members);
     }
 
-    /** Creates a group, as {@link RaftHost#create} does. Fails with an {@link IOException} that has the reason, and can be repeated. */
+    /**
+     * Creates a group of the given type, as described for {@link RaftHost#create}. The request is safe to retry.
+     *
+     * @return a future that completes when the group has been created, or fails with an {@link IOException} that gives
+     *     the reason
+     */
     public CompletableFuture<@Nullable Void> create(String name, GroupType<?, ?, ?> type) {
         return create(name, type.name());
     }
 
-    /** The same with the {@linkplain GroupType#name name} of a type. */
+    /**
+     * Creates a group of the type with the given {@linkplain GroupType#name name}, as described for
+     * {@link RaftHost#create}. The request is safe to retry.
+     *
+     * @return a future that completes when the group has been created, or fails with an {@link IOException} that gives
+     *     the reason
+     */
     public CompletableFuture<@Nullable Void> create(String name, String type) {
         return placement
                 .create(GroupNames.require("name", name), GroupNames.require("type", type))
                 .whenComplete((done, error) -> forget(name));
     }
 
-    /** Deletes a group, as {@link RaftHost#delete} does. Fails with an {@link IOException} that has the reason, and can be repeated. */
+    /**
+     * Deletes a group or a set of shards, as described for {@link RaftHost#delete}. The request is safe to retry.
+     *
+     * @return a future that completes with true if the group existed, or fails with an {@link IOException} that gives
+     *     the reason
+     */
     public CompletableFuture<Boolean> delete(String name) {
         return deleteAndReport(name).thenApply(DeletionReport::existed);
     }
 
-    /** Like {@link #delete}, and tells which effects were dropped. */
+    /**
+     * Deletes a group or a set of shards like {@link #delete}, and reports what was still pending.
+     *
+     * @return a future that completes with a report of the events, messages and timers that were discarded
+     */
     public CompletableFuture<DeletionReport> deleteAndReport(String name) {
         return placement.delete(name).whenComplete((found, error) -> forget(name));
     }
@@ -274,35 +321,59 @@ public final class HostClient implements AutoCloseable {
         knownShards.remove(name);
     }
 
-    /** Has a host's stopped replica replaced by a fresh copy, as {@link RaftHost#repair} does. Fails with an {@link IOException} that has the reason. */
+    /**
+     * Replaces a host's stopped replica of a group with a fresh copy from the other replicas, as described for
+     * {@link RaftHost#repair}. If that is not possible, the returned future fails with an {@link IOException} that
+     * gives the reason.
+     */
     public CompletableFuture<@Nullable Void> repair(String group, long hostId) {
         return administration.repair(group, hostId);
     }
 
-    /** What {@link #recover} would do now, or why it would refuse. Changes nothing. */
+    /**
+     * Performs a dry run of {@link #recover}, without changing anything.
+     *
+     * @return a future that completes with what a recovery would do now, or fails with the reason why it would be
+     *     refused
+     */
     public CompletableFuture<GroupRecovery> planRecovery(String group) {
         return placement.recover(group, true, last -> {});
     }
 
     /**
-     * Makes a group that has lost its majority anew from its best surviving replica, while all other groups serve. <b>Acknowledged
-     * commands may be lost.</b> Its clients go on, and its events wait for {@link EffectsControl#releasePublishers}. Fails with an
-     * {@link IOException} unless so many replicas are damaged, or on {@linkplain #removeLost removed} hosts, that the others cannot be a majority.
+     * Rebuilds a group that has permanently lost its majority from its most up-to-date surviving replica.
+     * <b>Acknowledged commands may be lost.</b> Other groups keep serving, and the group's clients keep working.
+     * Publishing of the group's events is suspended until {@link EffectsControl#releasePublishers} is called.
+     *
+     * <p>Recovery is allowed only if so many replicas are damaged, or are on {@linkplain #removeLost removed} hosts,
+     * that the rest cannot form a majority.
+     *
+     * @return a future that completes with a description of the recovery, or fails with an {@link IOException} if
+     *     recovery is not allowed
      */
     public CompletableFuture<GroupRecovery> recover(String group) {
         return recover(group, last -> {});
     }
 
-    /** The same, which tells the group's last event before it completes, if the group has effects. Hosts of release 4d560711 tell none. */
+    /**
+     * Rebuilds a group that has lost its majority like {@link #recover(String)}, and reports the last event that
+     * survived. <b>Acknowledged commands may be lost.</b>
+     *
+     * @param onLastEvent called before the future completes, if the group uses effects. Hosts of release 4d560711 do
+     *     not report the last event
+     * @return a future that completes with a description of the recovery
+     */
     public CompletableFuture<GroupRecovery> recover(String group, Consumer<LastEvent> onLastEvent) {
         return placement.recover(group, false, Objects.requireNonNull(onLastEvent, "onLastEvent"));
     }
 
     /**
-     * Restores groups into this cluster: all of them, or none. Returns their names when they run. Each begins with one replica, and
-     * then gets its others. Sessions and terms go on as after {@link StoppedHost#restore}.
+     * Atomically restores groups from a backup into this running cluster, and blocks until they are running. Each group
+     * starts with one replica, and its other replicas are added afterward. Sessions and terms are handled as described
+     * for {@link StoppedHost#restore}.
      *
-     * @throws IOException what the stream throws, or why the backup or the hosts do not allow it
+     * @return the names of the restored groups
+     * @throws IOException if reading fails, the backup is invalid, or the hosts refuse the restore
      */
     public List<String> restore(GroupRestore restore) throws IOException {
         List<String> names = restore.run(new LiveRestore(calls, rootRequests, world));
@@ -310,161 +381,236 @@ public final class HostClient implements AutoCloseable {
         return names;
     }
 
-    /** The hosts, with their roles in the cluster of hosts. Fails with an {@link IOException} if none answers. */
+    /**
+     * Lists the hosts and their roles in the cluster.
+     *
+     * @return a future that completes with the hosts, or fails with an {@link IOException} if no host responds
+     */
     public CompletableFuture<List<Member>> members() {
         return calls.members();
     }
 
-    /** The groups as any one host sees them, apart from those that run on other hosts only. Fails with an {@link IOException} if none answers, or it refuses. */
+    /**
+     * Queries one arbitrary host for the status of its groups. Groups that run only on other hosts are not included.
+     *
+     * @return a future that completes with the status, or fails with an {@link IOException} if no host responds or the
+     *     host refuses
+     */
     public CompletableFuture<HostStatus> status() {
         return calls.hostStatus();
     }
 
-    /** The same from one of the {@link #members}. */
+    /**
+     * Queries the given host for the status of its groups.
+     *
+     * @param host one of the {@link #members}
+     * @return a future that completes with the status, or fails with an {@link IOException} if the host does not
+     *     respond or refuses
+     */
     public CompletableFuture<HostStatus> status(Member host) {
         return calls.hostStatus(host.address());
     }
 
-    /** Where all groups run, and what is being moved. Fails with an {@link IOException} if no host answers, or it refuses. */
+    /**
+     * Queries which hosts run each group, and which replicas are being moved.
+     *
+     * @return a future that completes with the placement, or fails with an {@link IOException} if no host responds or
+     *     the host refuses
+     */
     public CompletableFuture<PlacementStatus> placement() {
         return placement.status();
     }
 
     /**
-     * Begins to move a replica of a group that has a number of {@link GroupType#replicas}; {@link #placement} shows when that has
-     * ended. Unless moves are {@linkplain #pauseMoves paused}, the hosts then even out their replicas again. Fails with an
-     * {@link IOException} that has the reason.
+     * Starts moving a group's replica from one host to another. The group's type must set {@link GroupType#replicas}.
+     * Use {@link #placement} to see when the move has finished. Unless moves are {@linkplain #pauseMoves paused}, the
+     * hosts rebalance their replicas afterward.
+     *
+     * @return a future that completes when the move has started, or fails with an {@link IOException} that gives the
+     *     reason
      */
     public CompletableFuture<@Nullable Void> move(String group, long fromHostId, long toHostId) {
         return placement.move(group, fromHostId, toHostId);
     }
 
     /**
-     * Undoes the move of a group that is under way. The hosts keep the group from that target for 120 election timeouts, and choose
-     * another if it needs one. Fails with an {@link IOException} that has the reason.
+     * Cancels and reverts the replica move that is in progress for a group. The hosts avoid the move's target for this
+     * group for 120 election timeouts, and choose another host if the group needs one. If the move cannot be canceled,
+     * the returned future fails with an {@link IOException} that gives the reason.
      */
     public CompletableFuture<@Nullable Void> cancelMove(String group) {
         return placement.cancelMove(group);
     }
 
     /**
-     * Keeps the hosts from beginning or undoing moves by themselves, until {@link #resumeMoves}. Those under way go on, and
-     * groups still get the copies that they are missing. Fails with
-     * an {@link IOException} that has the reason.
+     * Pauses automatic rebalancing, so that the hosts neither start nor revert replica moves until {@link #resumeMoves}
+     * is called. Moves in progress continue, and groups still get their missing replicas.
+     *
+     * @return a future that completes when rebalancing is paused, or fails with an {@link IOException} that gives the
+     *     reason
      */
     public CompletableFuture<@Nullable Void> pauseMoves() {
         return placement.setPaused(true);
     }
 
-    /** Ends a {@linkplain #pauseMoves pause}. */
+    /**
+     * Resumes automatic rebalancing of replicas after {@link #pauseMoves}.
+     *
+     * @return a future that completes when rebalancing is enabled again
+     */
     public CompletableFuture<@Nullable Void> resumeMoves() {
         return placement.setPaused(false);
     }
 
     /**
-     * Makes a host a learner, and completes when its replicas have moved to the others. It stays a member, and gets replicas again
-     * if it is {@linkplain MemberChanges#promote promoted}. May take as long as {@link #remove}. The moves go on after a timeout, and the
-     * call can be repeated. It is refused if the replicas do not fit into the other hosts.
+     * Demotes a host to a learner and moves its replicas to the other hosts. The host remains a member, and receives
+     * replicas again if it is {@linkplain MemberChanges#promote promoted}. The request is refused if the other hosts do
+     * not have enough capacity.
+     *
+     * <p>Draining may take as long as {@link #remove}. If the request times out, the moves continue, and it is safe to
+     * retry.
+     *
+     * @return a future that completes when all replicas have moved
      */
     public CompletableFuture<@Nullable Void> drain(long hostId) {
         return rootRequests.sendVoid(MemberChanges.none().demote(hostId).task(), removalTimeout());
     }
 
-    /** Tells whether a host may stop now, as {@link RaftHost#canStop} does. Fails with an {@link IOException} if none answers. */
+    /**
+     * Checks whether the given host can be stopped now without any group losing its majority, as described for
+     * {@link RaftHost#canStop}.
+     *
+     * @return a future that completes with the verdict, or fails with an {@link IOException} if no host responds
+     */
     public CompletableFuture<StopCheck> canStop(long hostId) {
         return calls.canStop(hostId);
     }
 
     /**
-     * Lets a host's replica of a group take a snapshot, as {@link ClusterClient#snapshot} does; gives the index that it covers.
-     * Fails with an {@link IOException} if there is no such replica, or it does not run.
+     * Makes a group's replica on the given host take a snapshot, as described for {@link ClusterClient#snapshot}.
+     *
+     * @return a future that completes with the last log index that the snapshot covers, or fails with an
+     *     {@link IOException} if the replica does not exist or is not running
      */
     public CompletableFuture<Long> snapshot(String group, long hostId) {
         return administration.snapshot(group, hostId);
     }
 
     /**
-     * Compares the states of a group's replicas, as {@link Raft#verify} does. The ids in the result are those of their hosts.
+     * Checks that all replicas of a group have the same state, as described for {@link Raft#verify}.
      *
-     * @param timeout how long it may take, greater than 0
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the result of the comparison, in which replicas are identified by host ID
      */
     public CompletableFuture<Verification> verify(String group, Duration timeout) {
         return administration.verify(group, timeout);
     }
 
     /**
-     * Makes the cluster require a level of Coracle, a version of the application, or both; 0 leaves one as it is. <b>Older versions
-     * cannot start in it afterwards.</b> Fails with a {@link RaftException} unless all hosts answer and have that version. It can be repeated.
+     * Raises the minimum Coracle format level, the minimum application version, or both, that the cluster requires.
+     * <b>Afterward, hosts with older versions cannot start.</b> The request is safe to retry.
      *
-     * @throws IllegalArgumentException if the level is not known, or both are 0
+     * @param level the format level to require, or 0 to leave it unchanged
+     * @param applicationVersion the application version to require, or 0 to leave it unchanged
+     * @return a future that completes when the requirement is in effect, or fails with a {@link RaftException} if any
+     *     host is unreachable or too old
+     * @throws IllegalArgumentException if the level is unknown, or both arguments are 0
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
         return rootRequests.sendVoid(RequireVersionTask.ofOperator(level, applicationVersion));
     }
 
-    /** The effects of a group, such as {@code accounts/3}. Its requests fail with an {@link IOException} if there is no such group. */
+    /**
+     * Returns the administrative operations for the pending events, timers and messages of a group, such as
+     * {@code accounts/3}. The operations fail with an {@link IOException} if the group does not exist.
+     */
     public EffectsControl effects(String group) {
         return administration.effects(group);
     }
 
-    /** Lists the groups that disagree about their messages since a restore or a recovery. Fails with an {@link IOException} without a majority of the hosts. */
+    /**
+     * Finds pairs of groups that disagree about the messages between them after a restore or a recovery.
+     *
+     * @return a future that completes with the gaps, or fails with an {@link IOException} if no majority of the hosts
+     *     is available
+     */
     public CompletableFuture<GapReport> gaps() {
         return placement.gaps(false);
     }
 
-    /** {@linkplain EffectsControl#acceptGap Accepts} all {@link #gaps}, and lists them. Repeat it while the report has problems. */
+    /**
+     * {@linkplain EffectsControl#acceptGap Accepts} all message {@link #gaps} between groups, so that delivery resumes.
+     * Call this method again as long as the report lists problems.
+     *
+     * @return a future that completes with a report of the accepted gaps
+     */
     public CompletableFuture<GapReport> acceptGaps() {
         return placement.gaps(true);
     }
 
-    /** Hands a group's leadership to its replica on a host, as {@link Raft#transferLeadership} does. */
+    /**
+     * Transfers a group's leadership to its replica on the given host.
+     *
+     * @return a future that completes when that replica is the leader
+     */
     public CompletableFuture<@Nullable Void> transferLeadership(String group, long hostId) {
         return administration.transferLeadership(group, hostId);
     }
 
     /**
-     * Starts a host's stopped replica of a group again, as {@link RaftHost#restart} does. Waits up to an hour for its restore, and
-     * fails with an {@link IOException} that has the reason if it cannot start.
+     * Restarts a group's stopped replica on the given host, as described for {@link RaftHost#restart}. Restoring the
+     * replica's state may take up to an hour.
+     *
+     * @return a future that completes when the replica has started, or fails with an {@link IOException} that gives the
+     *     reason
      */
     public CompletableFuture<@Nullable Void> restart(String group, long hostId) {
         return administration.restart(group, hostId);
     }
 
     /**
-     * Spreads the groups' leaders evenly over the hosts, and gives how many have moved. Fails with an {@link IOException} if no
-     * host answers, or some could not be moved.
+     * Distributes the leadership of the groups evenly across the hosts.
+     *
+     * @return a future that completes with the number of leadership transfers, or fails with an {@link IOException} if
+     *     no host responds or a transfer fails
      */
     public CompletableFuture<Integer> balanceLeaders() {
         return calls.balanceLeaders();
     }
 
     /**
-     * Writes a backup of all groups, as {@link RaftHost#backup} does. Each comes from the first host that answers and runs it.
-     * Waits as long as {@link ClusterClient#backup} for each group. Without a majority of the hosts, it logs the warnings of {@link #backupMatching}.
+     * Writes a backup of all groups to a stream, in the format of {@link RaftHost#backup}, and blocks until it is
+     * complete. Each group is read from the first responding host that runs it, with the timeouts of
+     * {@link ClusterClient#backup}. If no majority of the hosts is available, this method logs the warnings that
+     * {@link #backupMatching} would return.
      *
-     * @param out stays open
-     * @throws IOException what the stream throws, or why a group has no backup
+     * @param out the stream to write to, which is not closed
+     * @throws IOException if writing fails or a group cannot be backed up
      */
     public void backup(OutputStream out) throws IOException {
         backup(GroupSelection.matching(group -> true), out);
     }
 
     /**
-     * The same for the groups whose names pass a test, including those that are created during the backup.
+     * Writes a backup of the groups whose names match a predicate, including groups that are created during the backup.
+     * The format is that of {@link RaftHost#backup}.
      *
-     * @return warnings, which are empty unless the hosts have no majority. Then the first says that the list of groups is unconfirmed,
-     *     and the others name the senders and recipients that the backup lacks
+     * @return an empty list, or warnings if no majority of the hosts is available. The first warning says that the list
+     *     of groups is unconfirmed, and the others name the message senders and recipients that are missing from the
+     *     backup
+     * @throws IOException if writing fails or a group cannot be backed up
      */
     public List<String> backupMatching(Predicate<String> wanted, OutputStream out) throws IOException {
         return writeBackup(GroupSelection.matching(wanted), out);
     }
 
     /**
-     * Writes a backup of some groups in the same format, for example of all but one that has stopped. A restore needs all shards
-     * of a set, but can take them from several backups.
+     * Writes a backup of the named groups in the format of {@link RaftHost#backup}, for example to leave out a group
+     * that has stopped. A restore needs all shards of a set, but can take them from several backups.
      *
-     * @throws IllegalArgumentException if there is no group of such a name
+     * @throws IllegalArgumentException if one of the groups does not exist
+     * @throws IOException if writing fails or a group cannot be backed up
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException {
         backup(GroupSelection.of(groups), out);
@@ -480,14 +626,21 @@ public final class HostClient implements AutoCloseable {
         return backup.warnings();
     }
 
-    /** Writes a backup of one group, which may be a shard, in the format of {@link Raft#backup}. See {@link #backup}. */
+    /**
+     * Writes a backup of one group or shard to a stream, in the format of {@link Raft#backup}, and blocks until it is
+     * complete.
+     *
+     * @throws IOException if writing fails or the group cannot be backed up
+     */
     public void backupGroup(String name, OutputStream out) throws IOException {
         new HostBackups(calls, nonces.get()).writeGroup(name, out);
     }
 
     /**
-     * Removes a host from all groups and then from the cluster, as {@link RaftHost#remove}. May take nine times the {@link
-     * Builder#requestTimeout}, which allows for 256 replicas.
+     * Removes a host from all groups and then from the cluster, as described for {@link RaftHost#remove}. The timeout
+     * is nine times {@link Builder#requestTimeout}, which allows for 256 replicas.
+     *
+     * @return a future that completes when the host has been removed
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
         return rootRequests.sendVoid(new RemoveTask(hostId), removalTimeout());
@@ -498,14 +651,20 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Removes a host whose files are gone for good. Unlike {@link #remove}, it does not wait for groups that cannot change their
-     * members at present; they give the host up when they run again. Refused if the host answers.
+     * Removes a host whose data is permanently lost. Unlike {@link #remove}, this method does not wait for groups that
+     * currently cannot change their membership; they drop the host when they are available again. The request is
+     * refused if the host still responds.
+     *
+     * @return a future that completes when the host has been removed
      */
     public CompletableFuture<@Nullable Void> removeLost(long hostId) {
         return rootRequests.sendVoid(new RemoveLostTask(hostId));
     }
 
-    /** Closes this client and those of its groups. Requests that are under way fail, and may be done or not. */
+    /**
+     * Closes this client and all group clients obtained from it. Requests that are in flight fail, and may or may not
+     * have taken effect.
+     */
     @Override
     public void close() {
         calls.close();

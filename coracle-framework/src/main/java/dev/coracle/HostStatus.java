@@ -5,44 +5,45 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * What a host knows about itself and its groups. Later versions may add components: use the accessors.
+ * One host's view of the cluster and its groups. Later versions may add record components, so use the accessors rather
+ * than the constructor or record patterns.
  *
- * @param id the host's id
- * @param hosts all hosts, ascending by id, with their roles in the cluster of hosts
- * @param groups the declared and the recorded groups, in the order of their names
+ * @param id the ID of the reporting host
+ * @param hosts all hosts and their roles in the cluster, sorted by ID
+ * @param groups the groups that the host declares or that the cluster has recorded, sorted by name
  */
 public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) {
-    /** Copies the lists. */
+    /** Creates a status with unmodifiable copies of the lists. */
     public HostStatus {
         hosts = List.copyOf(hosts);
         groups = List.copyOf(groups);
     }
 
-    /** How many groups this host leads. */
+    /** Returns the number of groups that this host leads. */
     public int leading() {
         return count(group -> group.leader() == id);
     }
 
-    /** How many replicas are starting, or run without a known leader. */
+    /** Returns the number of this host's replicas that are starting or have no known leader. */
     public int leaderless() {
         return count(group -> group.state() != GroupStatus.State.STOPPED && group.leader() == 0);
     }
 
-    /** How many replicas have stopped. */
+    /** Returns the number of this host's replicas that have stopped. */
     public int stopped() {
         return count(group -> group.state() == GroupStatus.State.STOPPED);
     }
 
-    /** How many of the groups that this host leads would lose their majority with one more voter. */
+    /** Returns the number of groups led by this host that would lose their majority if one more voter failed. */
     public int toleratingNoFailure() {
         return count(group -> group.toleratedFailures() == 0);
     }
 
     /**
-     * The groups that need attention most: those without a known leader, stopped ones, those with warnings, those that are not
-     * ready, those that tolerate no failure, and then those with the most entries to apply.
+     * Returns the groups that most need an operator's attention, worst first. The order is: no known leader, stopped,
+     * has warnings, not ready, tolerates no failure, and finally the most unapplied entries.
      *
-     * @param limit the greatest number of groups; not negative
+     * @param limit the maximum number of groups to return, not negative
      */
     public List<GroupStatus> worst(int limit) {
         return groups.stream()

@@ -30,16 +30,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints what nodes keep on disk, with the commands decoded by the application's own codec: the library behind
- * {@code describe logs} and {@code describe metadata}, for the command line of any application. It reads the data
- * directories of this framework, bare logs, and what etcd or its raftexample wrote, of nodes that run or do not. It only
- * reads, takes no lock, and holds no more than one entry at a time.
+ * Prints the log and metadata in a data directory, decoding commands with the application's codec. This class
+ * implements {@code describe logs} and {@code describe metadata}, and can be used in any application's command line
+ * tool.
  *
- * <p>Both methods return the status to end the process with: 0 for a sound log, 1 for a damaged one or one that cannot be
- * read, 2 for no log. What is not part of the answer goes to {@code notes}, a line a call: where the log was found, a torn
- * tail (which the log of a running node may seem to have), damage.
+ * <p>It reads Coracle data directories, bare write-ahead logs, and the directories of etcd and its raftexample. The
+ * member may be running: the inspector only reads, takes no lock, and holds one entry in memory at a time.
  *
- * @param <C> the commands
+ * <p>{@link #logs} and {@link #metadata} return a process exit code: 0 for a healthy log, 1 for a damaged or unreadable
+ * log, and 2 if there is no log. Diagnostics go to {@code notes}, one line per call. They give the log's location, and
+ * report damage or a torn tail, which the log of a running member may appear to have.
+ *
+ * @param <C> the type of the commands
  */
 public final class Inspector<C> {
 
@@ -47,33 +49,36 @@ public final class Inspector<C> {
     private final EntryFormatter<? super C> formatter;
     private final @Nullable SnapshotFormatter snapshotFormatter;
 
-    /** The inspectors for other kinds of clusters, by the kind's text. */
+    /** The inspectors for other kinds of cluster, keyed by the kind's string form. */
     private final SortedMap<String, Inspector<?>> others;
 
-    /** The group that is shown of a host; null for the root group. */
+    /** The group to show from a host's directory, or null for the root group. */
     private final @Nullable String group;
 
     private final Disk disk = new FileDisk();
 
-    /** Sums up a state machine's snapshot. */
+    /** Summarizes the contents of a state machine's snapshot for {@link Inspector#metadata}. */
     @FunctionalInterface
     public interface SnapshotFormatter {
-        /** Returns one line about the bytes that the state machine has written. It need not read them all. */
+        /**
+         * Returns a one-line summary of the snapshot that the state machine wrote. The stream need not be read to the
+         * end.
+         */
         String format(InputStream state) throws IOException;
     }
 
     /**
-     * What is printed.
+     * The output options of an {@link Inspector}.
      *
-     * @param raw whether data are printed as they are stored, in hex, instead of decoded
-     * @param json whether each entry, or the whole of the metadata, is a JSON object on a line of its own
+     * @param raw whether to print data in hexadecimal as stored, instead of decoding it
+     * @param json whether to print each entry, or all the metadata, as one line of JSON
      */
     public record Format(boolean raw, boolean json) {
-        /** Decoded, in tables. */
+        /** The default format, which prints decoded data as text tables. */
         public static final Format TABLE = new Format(false, false);
     }
 
-    /** Decodes commands with {@code codec}, and prints them as {@code formatter} does. */
+    /** Creates an inspector that decodes commands with the given codec and prints them with the given formatter. */
     public Inspector(Codec<C> codec, EntryFormatter<? super C> formatter) {
         this(codec, formatter, null, new TreeMap<>(), null);
     }
@@ -91,14 +96,17 @@ public final class Inspector<C> {
         this.group = group;
     }
 
-    /** Returns an inspector whose {@link #metadata} also sums up the newest snapshot of a state on the heap. */
+    /**
+     * Returns an inspector whose {@link #metadata} output also summarizes the latest snapshot of an in-memory state
+     * machine.
+     */
     public Inspector<C> withSnapshots(SnapshotFormatter snapshots) {
         return new Inspector<>(codec, formatter, snapshots, others, group);
     }
 
     /**
-     * Returns an inspector that leaves the directories of one kind of cluster to another inspector. In a directory that records
-     * no kind, the other one decodes what this one cannot.
+     * Returns an inspector that delegates data directories of the given cluster kind to another inspector. If a
+     * directory records no kind, the other inspector is tried for entries that this one cannot decode.
      */
     public Inspector<C> or(ClusterKind kind, Inspector<?> other) {
         SortedMap<String, Inspector<?>> more = new TreeMap<>(others);
@@ -107,15 +115,16 @@ public final class Inspector<C> {
     }
 
     /**
-     * Returns an inspector that shows one group of a {@link RaftHost}'s directory, and not its root group.
+     * Returns an inspector that shows the named group in a {@link RaftHost}'s directory, instead of the host's root
+     * group.
      *
-     * @param name such as {@code orders} or {@code carts/7}
+     * @param name the group's name, such as {@code orders} or {@code carts/7}
      */
     public Inspector<C> group(String name) {
         return new Inspector<>(codec, formatter, snapshotFormatter, others, name);
     }
 
-    /** The inspectors to try on a log, in order. */
+    /** Returns the inspectors to try on a log, in order. */
     private List<Inspector<?>> candidates(FoundLog found) {
         if (found.file() == null) {
             return List.of(this);
@@ -129,15 +138,16 @@ public final class Inspector<C> {
     }
 
     /**
-     * Prints the entries on disk that still count, one a line, by index.
+     * Prints the log entries in the given index range, one per line in index order. Entries that have been overwritten
+     * are omitted.
      *
-     * @param directory a data directory or a log
-     * @param format how
-     * @param from the first index that is wanted
-     * @param to the last index that is wanted
-     * @param out gets the entries
-     * @param notes gets what there is to say besides
-     * @return the status for the process
+     * @param directory a data directory or a log directory
+     * @param format the output options
+     * @param from the first index to print
+     * @param to the last index to print
+     * @param out receives the entries
+     * @param notes receives diagnostic messages
+     * @return an exit code: 0 for a healthy log, 1 for a damaged or unreadable log, 2 if there is no log
      */
     public int logs(Path directory, Format format, long from, long to, PrintWriter out, Consumer<String> notes) {
         return new LogFinder(disk, group).read(directory, notes, found -> {
@@ -148,13 +158,14 @@ public final class Inspector<C> {
     }
 
     /**
-     * Prints the hard state, the newest snapshot, the members and what the log spans. Of a host, it also lists the groups.
+     * Prints a member's hard state (term, vote and commit index), latest snapshot, membership and log index range. For
+     * a host's directory, it also lists the groups.
      *
-     * @param directory a data directory or a log
-     * @param format how; raw numbers of members instead of their addresses
-     * @param out gets the answer
-     * @param notes gets what there is to say besides
-     * @return the status for the process
+     * @param directory a data directory or a log directory
+     * @param format the output options; the raw format prints member IDs instead of addresses
+     * @param out receives the metadata
+     * @param notes receives diagnostic messages
+     * @return an exit code: 0 for a healthy log, 1 for a damaged or unreadable log, 2 if there is no log
      */
     public int metadata(Path directory, Format format, PrintWriter out, Consumer<String> notes) {
         return new LogFinder(disk, group).read(directory, notes, found -> {
@@ -168,10 +179,11 @@ public final class Inspector<C> {
     }
 
     /**
-     * Verifies the files of a {@link DiskStateMachine}'s newest checkpoint. The member may be running.
+     * Verifies the files of a {@link DiskStateMachine}'s latest checkpoint. The member may be running.
      *
-     * @param snapshots the folder {@code snap} of a data directory
-     * @return the first fault; empty if there is none, or no checkpoint
+     * @param snapshots the {@code snap} directory inside a data directory
+     * @return a description of the first damage found, or an empty optional if the checkpoint is intact or there is
+     *     none
      */
     public static Optional<String> findCheckpointDamage(Path snapshots) {
         Disk files = new FileDisk();
@@ -179,10 +191,10 @@ public final class Inspector<C> {
     }
 
     /**
-     * Returns the directory of each group that a {@link RaftHost} has a replica of, by name. It holds the replica's snapshots
-     * and older entries, and may not exist yet. The host may be running.
+     * Returns the directory of each replica in a {@link RaftHost}'s data directory, keyed by group name. A replica's
+     * directory contains its snapshots and older log entries, and may not exist yet. The host may be running.
      *
-     * @throws StorageException if this is no host's directory, or its journal or root group cannot be read
+     * @throws StorageException if the path is not a host's data directory, or its journal or root group cannot be read
      */
     public static Map<String, Path> groupDirectories(Path dataDirectory) throws StorageException {
         StoredHost host = StoredHost.read(new FileDisk(), dataDirectory);
@@ -197,7 +209,8 @@ public final class Inspector<C> {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // Without a kind, the state may well be another program's.
+            // If the directory records no cluster kind, the snapshot may belong to another application, so the failure
+            // is not reported.
             if (!found.kind().equals(Kinds.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }

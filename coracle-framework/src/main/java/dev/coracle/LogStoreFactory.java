@@ -6,19 +6,21 @@ import dev.coracle.node.StorageException;
 import java.nio.file.Path;
 
 /**
- * Opens another kind of log than etcd's files, see {@link RaftBuilder#logStore}. What it opens must keep all promises of
- * {@link LogStore}, of which a majority of the cluster's members relies on each: the tests in the module
- * {@code coracle-contracts} tell whether it does.
+ * Opens a custom Raft log storage to replace the default write-ahead log files; see {@link RaftBuilder#logStore}. The
+ * storage must fulfill the whole contract of {@link LogStore}, because the cluster's safety depends on it. Verify an
+ * implementation with the tests in the {@code coracle-contracts} module.
  */
 @FunctionalInterface
 public interface LogStoreFactory {
     /**
-     * Opens the log of a member, or creates it. Called once in a member's life, after what it holds was locked.
+     * Opens a member's log, or creates it if it does not exist. Called once per start of the member, after its data
+     * directory has been locked.
      *
-     * @param directory where it is, for the log alone; missing at first. A log that is there has files in it.
-     * @param snapshots the member's snapshots, among which the log recovers the newest
-     * @return the log, of group 0; the member closes it
-     * @throws StorageException if it cannot be opened, or if anything that may have been promised is not there
+     * @param directory a directory reserved for the log. It does not exist at the first start, and an existing log must
+     *     have files in it
+     * @param snapshots the member's snapshots, from which the log recovers the latest one
+     * @return the log, for group 0; the member closes it
+     * @throws StorageException if the log cannot be opened, or if data that may have been acknowledged is missing
      */
     LogStore open(Path directory, SnapshotStore snapshots) throws StorageException;
 }

@@ -4,24 +4,33 @@ import dev.coracle.raft.RawNode;
 import java.util.Objects;
 
 /**
- * A member of a cluster. Later versions may add components: use the accessors.
+ * The ID, address and role of a cluster member. Later versions may add record components, so use the accessors rather
+ * than the constructor or record patterns.
  *
- * @param id its id, unsigned, not 0 and none of the two highest, in a native cluster never used again after its removal
- * @param address where the other members reach it, {@code host:port}
- * @param role what it does
+ * @param id the member's unsigned ID, which is neither 0 nor one of the two highest values. With Coracle's native
+ *     protocol, the ID of a removed member is never reused
+ * @param address the {@code host:port} address at which the other members reach this member
+ * @param role the member's role in the cluster
  */
 public record Member(long id, String address, Role role) {
-    /** What a member does. */
+    /** The role of a member in its cluster. */
     public enum Role {
-        /** Votes and, for now, leads. In a list of first members: the one that asks for votes first. */
+        /**
+         * A voter that is currently the leader. In a list of initial members, this role marks the member that starts
+         * the first election.
+         */
         LEADER,
-        /** Votes. */
+        /** A member that votes in elections and counts toward the majority. */
         VOTER,
-        /** Gets the log, answers reads and forwards proposals, and does not vote. */
+        /** A non-voting member, which replicates the log, serves reads and forwards proposals. */
         LEARNER
     }
 
-    /** Checks the values. */
+    /**
+     * Creates a member description.
+     *
+     * @throws IllegalArgumentException if the ID is 0 or one of the two highest unsigned values
+     */
     public Member {
         if (id == 0) {
             throw new IllegalArgumentException("id: must not be 0");
@@ -34,7 +43,7 @@ public record Member(long id, String address, Role role) {
         Objects.requireNonNull(role, "role");
     }
 
-    /** A voter. */
+    /** Returns a member with the given ID and {@code host:port} address, and the role {@link Role#VOTER}. */
     public static Member voter(long id, String address) {
         return new Member(id, address, Role.VOTER);
     }

@@ -4,21 +4,21 @@ import dev.coracle.node.Vitals;
 import java.util.Map;
 
 /**
- * What a member is busy with, and what has happened to it since it started; for monitoring. Later versions may add
- * components: use the accessors.
+ * Monitoring data about a member's current work, and counters since it started. Later versions may add record
+ * components, so use the accessors rather than the constructor or record patterns.
  *
- * @param leaderCommit the highest index that is committed as far as this member has been told. It may lack entries up to
- *     there
- * @param pendingProposals the entries that were proposed through this member as the leader, and are not committed yet
- * @param openRequestBytes what the requests under way count against {@link RaftBuilder#maxPendingBytes}
- * @param outstandingWrites the writes to the log that the disk has not finished
- * @param elections how often this member has asked the others for votes
- * @param leaderChanges how often it has learned of a new leader
- * @param failedCommands how many commands of this member's application have failed, by what happened; what has not happened
- *     is missing
- * @param failedReads how many reads of this member's application have failed, those whose query threw excepted
- * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is
- * @param vitals early signs of trouble
+ * @param leaderCommit the highest commit index that this member has heard of, even if it does not have those entries
+ *     yet
+ * @param pendingProposals the number of entries that this member proposed as leader and that are not committed yet
+ * @param openRequestBytes the size of the in-flight requests, as counted against {@link RaftBuilder#maxPendingBytes}
+ * @param outstandingWrites the number of log writes that the disk has not completed
+ * @param elections the number of elections that this member has started
+ * @param leaderChanges the number of times that this member has learned of a new leader
+ * @param failedCommands the number of failed commands that were proposed through this member, by kind of failure; kinds
+ *     that have not occurred are absent
+ * @param failedReads the number of failed reads through this member, excluding those whose query threw an exception
+ * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}, or an empty string if it is ready
+ * @param vitals health indicators that give early warning of problems
  */
 public record MemberActivity(
         long leaderCommit,
@@ -31,15 +31,15 @@ public record MemberActivity(
         long failedReads,
         String unreadyReason,
         Vitals vitals) {
-    /** That of a member to which nothing has happened. */
+    /** The activity of an idle, ready member, in which all counters are 0. */
     static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0);
 
-    /** Copies the map. */
+    /** Creates an instance with an unmodifiable copy of the map. */
     public MemberActivity {
         failedCommands = Map.copyOf(failedCommands);
     }
 
-    /** The activity of a member that is ready. */
+    /** Creates the activity of a member that is ready and reports no vitals. */
     public MemberActivity(
             long leaderCommit,
             int pendingProposals,

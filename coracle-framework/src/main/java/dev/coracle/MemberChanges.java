@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of members for {@link Raft#change}, which changes the voters all at once or not at all. Immutable.
+ * An immutable set of membership changes for {@link Raft#change}, which changes the voters atomically.
  *
  * <pre>{@code
  * raft.change(MemberChanges.none().promote(4).remove(2).expecting(raft.members()));
@@ -31,17 +31,32 @@ public final class MemberChanges {
         return NONE;
     }
 
-    /** Makes a learner a voter. Nothing changes if it votes already. */
+    /**
+     * Returns these changes plus the promotion of a learner to a voter. The promotion has no effect if the member is
+     * already a voter.
+     *
+     * @throws IllegalArgumentException if there is already a change for this member
+     */
     public MemberChanges promote(long id) {
         return and(ConfChangeType.ADD_NODE, id);
     }
 
-    /** Makes a voter a learner. Nothing changes if it is one already. */
+    /**
+     * Returns these changes plus the demotion of a voter to a learner. The demotion has no effect if the member is
+     * already a learner.
+     *
+     * @throws IllegalArgumentException if there is already a change for this member
+     */
     public MemberChanges demote(long id) {
         return and(ConfChangeType.ADD_LEARNER_NODE, id);
     }
 
-    /** Removes a member. Nothing changes if it is none any more. */
+    /**
+     * Returns these changes plus the removal of a member. The removal has no effect if the member has already been
+     * removed.
+     *
+     * @throws IllegalArgumentException if there is already a change for this member
+     */
     public MemberChanges remove(long id) {
         return and(ConfChangeType.REMOVE_NODE, id);
     }
@@ -57,8 +72,9 @@ public final class MemberChanges {
     }
 
     /**
-     * The changes are refused if the members are others than these, by id and by whether they vote: what was decided about
-     * one configuration is not done to another.
+     * Returns these changes with a precondition: they are refused unless the current members have the same IDs and
+     * voting status as the given members. This prevents a change from being applied after a concurrent membership
+     * change.
      */
     public MemberChanges expecting(Collection<Member> members) {
         return new MemberChanges(changes, RoleChangeTask.Expected.of(members));

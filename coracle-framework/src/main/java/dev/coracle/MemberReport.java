@@ -8,33 +8,37 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a member says of itself to {@link ClusterClient#status}. Later versions may add components: use the accessors.
+ * The status that one member reports to {@link ClusterClient#status}. Later versions may add record components, so use
+ * the accessors rather than the constructor or record patterns.
  *
- * @param member which member it is
- * @param silence why there is no answer, or empty; the other components are 0 and empty without an answer
- * @param version of the framework that the member runs, or empty if it does not know
- * @param term its term
- * @param leader the id of the member that leads as far as this one knows, or 0
- * @param leaderFor for how long it has known that
+ * @param member the member that this report describes
+ * @param silence why the member did not respond, or an empty string if it did. Without a response, the other components
+ *     are 0 or empty
+ * @param version the member's Coracle version, or an empty string if it is unknown
+ * @param term the member's current term
+ * @param leader the ID of the leader as far as the member knows, or 0
+ * @param leaderFor how long the member has known that leader
  * @param commit the highest index known to be committed
- * @param applied the highest index that its state machine has applied
- * @param lastIndex the last entry that is durable there
- * @param snapshotIndex the index of its newest snapshot, or 0
- * @param usableBytes how much room its disk has, or -1 if that is not known
- * @param warnings what an operator should look at, a sentence each
- * @param unreadyReason why it is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its version does not say
- * @param vitals early signs of trouble; {@link Vitals#UNKNOWN} if its version reports none
- * @param level 1 and 2 for the first two releases of Coracle, and for all later ones 3, or 4 if the member is {@link #onDisk};
- *     0 if it is unknown. {@link #formatLevel} tells the later releases apart
- * @param applicationVersion its {@link RaftBuilder#applicationVersion}
- * @param transfers the snapshots that it is sending; empty if its version does not say
- * @param formatLevel which formats its Coracle can read, whatever its machine: 1, 2 and 3 for the first three releases, and 5
- *     for the next; 0 if it is unknown
- * @param heap that of its process; {@link Heap#UNKNOWN} if its version does not say
- * @param sessionBytes the results that it keeps on the heap for client sessions; 0 if its version does not say
- * @param usage its state's size against the limits; empty if its state machine or its version does not say
- * @param groups a host's replicas in numbers; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader and indexes above are
- *     those of its list of groups, and say nothing about the groups themselves
+ * @param applied the highest index that the state machine has applied
+ * @param lastIndex the index of the last entry that is durable on the member
+ * @param snapshotIndex the index of the member's latest snapshot, or 0
+ * @param usableBytes the member's free disk space, or -1 if it is unknown
+ * @param warnings problems that an operator should look at, one sentence each
+ * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or too old to
+ *     report it
+ * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member is too old to report them
+ * @param level a legacy form of {@link #formatLevel}: 1 or 2 for the first two Coracle releases, and for all later
+ *     releases 3, or 4 if the member is {@link #onDisk}; 0 if it is unknown
+ * @param applicationVersion the member's {@link RaftBuilder#applicationVersion}
+ * @param transfers the snapshots that the member is sending; empty if it is too old to report them
+ * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read: 1,
+ *     2 and 3 for the first three releases, and 5 or more for later ones; 0 if it is unknown
+ * @param heap the member's JVM heap, or {@link Heap#UNKNOWN} if it is too old to report it
+ * @param sessionBytes the size of the results that the member keeps in memory for client sessions; 0 if it is too old
+ *     to report it
+ * @param usage the size and limits of the state; empty if the state machine or the member does not report them
+ * @param groups for a host, the counts of its replicas; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader
+ *     and indexes refer to the root group, which stores the list of groups, and not to the application's groups
  */
 public record MemberReport(
         Member member,
@@ -60,14 +64,14 @@ public record MemberReport(
         List<Usage> usage,
         GroupCounts groups) {
 
-    /** Copies the lists. */
+    /** Creates a report with unmodifiable copies of the lists. */
     public MemberReport {
         warnings = List.copyOf(warnings);
         transfers = List.copyOf(transfers);
         usage = List.copyOf(usage);
     }
 
-    /** A report without groups. */
+    /** Creates a report whose {@code groups} component is {@link GroupCounts#UNKNOWN}. */
     public MemberReport(
             Member member,
             String silence,
@@ -115,7 +119,7 @@ public record MemberReport(
                 GroupCounts.UNKNOWN);
     }
 
-    /** A report without usage. */
+    /** Creates a report with no state usage and unknown group counts. */
     public MemberReport(
             Member member,
             String silence,
@@ -161,7 +165,10 @@ public record MemberReport(
                 List.of());
     }
 
-    /** A report without the heap, whose {@link #formatLevel} follows from its level. */
+    /**
+     * Creates a report with no heap, session, usage or group data, whose {@link #formatLevel} is derived from
+     * {@code level}.
+     */
     public MemberReport(
             Member member,
             String silence,
@@ -203,7 +210,7 @@ public record MemberReport(
                 0);
     }
 
-    /** A report without transfers. */
+    /** Creates a report with no snapshot transfers and no heap, session, usage or group data. */
     public MemberReport(
             Member member,
             String silence,
@@ -241,7 +248,7 @@ public record MemberReport(
                 List.of());
     }
 
-    /** A report without readiness, vitals, level and application version. */
+    /** Creates a report with only the basic Raft state and warnings. All other components are 0, empty or unknown. */
     public MemberReport(
             Member member,
             String silence,
@@ -275,35 +282,44 @@ public record MemberReport(
     }
 
     /**
-     * What is wrong with a cluster, a sentence each, the worst first; empty if all is well.
+     * Analyzes the members' reports and returns the cluster's problems, one sentence each, with the most severe first.
+     * The list is empty if the cluster is healthy.
      *
-     * @param reports those of all members
+     * @param reports the reports of all members
      */
     public static List<String> problems(List<MemberReport> reports) {
         return ClusterProblems.of(reports);
     }
 
-    /** Whether the member answered. */
+    /** Returns true if the member responded with a status report. */
     public boolean isAnswered() {
         return silence.isEmpty();
     }
 
-    /** Whether the member is known to run, even without a report: old members and those of raftify send none. */
+    /**
+     * Returns true if the member is known to be running. This includes old members and raftify nodes, which respond but
+     * cannot send a status report.
+     */
     public boolean isRunning() {
         return isAnswered() || isOld() || silence.equals(StatusCall.UNSUPPORTED);
     }
 
-    /** Whether the member runs, but is too old to {@linkplain #isAnswered answer} with a report. */
+    /**
+     * Returns true if the member is running, but is too old to {@linkplain #isAnswered respond} with a status report.
+     */
     public boolean isOld() {
         return level == Version.FIRST_LEVEL;
     }
 
-    /** Whether the member's machine is a {@link DiskStateMachine}. */
+    /** Returns true if the member's state machine is a {@link DiskStateMachine}. */
     public boolean onDisk() {
         return level == Version.STATED_ON_DISK;
     }
 
-    /** Coracle's version and level and the application's version, as far as they are known, for people. */
+    /**
+     * Returns a human-readable summary of the member's Coracle version, format level and application version, as far as
+     * they are known.
+     */
     public String versionText() {
         if (level == 0) {
             return version;

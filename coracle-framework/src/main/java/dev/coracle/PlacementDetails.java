@@ -5,55 +5,65 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The sizes, the progress of moves, and the risks behind a {@link PlacementStatus}. What an older or a silent host does not report is
- * missing from the maps. Only Coracle implements these interfaces, and later versions may add methods.
+ * Details of a {@link PlacementStatus}: host capacity, group sizes, the progress of replica moves, and zone risks. The
+ * maps have no entries for hosts that are unresponsive or too old to report. Only Coracle implements this interface and
+ * its nested interfaces, and later versions may add methods.
  */
 public interface PlacementDetails {
-    /** The heap and the disk of one host. */
+    /** The heap and disk capacity of one host. */
     interface Room {
-        /** The most that its heap can hold; 0 if that is not known. */
+        /** Returns the host's maximum heap size in bytes, or 0 if it is unknown. */
         long heapBytes();
 
-        /** An estimate of the live objects in its heap, by the last garbage collection. */
+        /** Returns the estimated size of the live objects on the host's heap, as of the last garbage collection. */
         long usedHeapBytes();
 
-        /** The free space of its disk; -1 if that is not known. */
+        /** Returns the host's free disk space in bytes, or -1 if it is unknown. */
         long freeDiskBytes();
     }
 
-    /** What one replica of a group takes. */
+    /** The disk and heap usage of one replica of a group. */
     interface Size {
-        /** Its snapshot and the log behind it, which is about what a move copies. */
+        /**
+         * Returns the size of the replica's snapshot plus the log after it, which is roughly the amount that a move
+         * copies.
+         */
         long bytes();
 
-        /** An estimate of its share of the heap; 0 for a {@link DiskStateMachine}. */
+        /** Returns the replica's estimated heap usage in bytes, or 0 for a {@link DiskStateMachine}. */
         long heapBytes();
     }
 
-    /** How far a move has come. */
+    /** The progress of moving a replica to another host. */
     interface Progress {
-        /** What the target has received of the group's {@link Size#bytes}. */
+        /** Returns the number of bytes that the target host has received, out of the group's {@link Size#bytes}. */
         long bytes();
 
-        /** For how long the answering host has known of the move. */
+        /** Returns how long the reporting host has known about the move. */
         Duration age();
 
-        /** What has gone wrong last; empty if nothing has. */
+        /** Returns a description of the move's most recent failure, or an empty string if there has been none. */
         String lastFailure();
     }
 
-    /** The room of each host, by its id. */
+    /** Returns the heap and disk capacity of each host, keyed by host ID. */
     Map<Long, Room> rooms();
 
-    /** The size of each group, by its name. */
+    /** Returns the size of one replica of each group, keyed by group name. */
     Map<String, Size> sizes();
 
-    /** The progress of each move that has begun and has a target, by the name of its group. */
+    /** Returns the progress of each replica move that has started and has a target host, keyed by group name. */
     Map<String, Progress> progress();
 
-    /** The zones whose loss would stop groups, each with their names. The list is empty if only the hosts would lose their majority. */
+    /**
+     * Returns the zones whose failure would cause an outage, each with the names of the groups that would lose their
+     * majority. A zone's list is empty if only the cluster of hosts itself would lose its majority.
+     */
     Map<String, List<String>> zonesAtRisk();
 
-    /** The zones at risk, and settings of zones that look mistaken, a sentence each. A placement with warnings can be settled. */
+    /**
+     * Returns warnings about zones at risk and about zone settings that look wrong, one sentence each. Warnings do not
+     * prevent a placement from being {@linkplain PlacementStatus#isSettled settled}.
+     */
     List<String> warnings();
 }

@@ -4,15 +4,15 @@ import dev.coracle.internal.status.PlacementFigures;
 import java.util.List;
 
 /**
- * Where the groups of a cluster of hosts run, and what is being moved. Later versions may add components, also to the nested
- * records: use the accessors.
+ * Describes which hosts run each group, and which replicas are being moved. Later versions may add components to this
+ * record and its nested records, so use the accessors rather than the constructors or record patterns.
  *
- * @param paused whether an operator has {@linkplain HostClient#pauseMoves paused} the planning of moves
- * @param hosts ascending by id
- * @param groups all groups that exist, in the order of their names
- * @param moving the moves that have begun
- * @param planned the next moves, at most one for each group
- * @param obstacles why groups are not where they should be, a sentence each
+ * @param paused whether an operator has {@linkplain HostClient#pauseMoves paused} automatic rebalancing
+ * @param hosts all hosts, sorted by ID
+ * @param groups all existing groups, sorted by name
+ * @param moving the moves that are in progress
+ * @param planned the next moves, at most one per group
+ * @param obstacles the reasons why groups cannot be placed as intended, one sentence each
  * @param details sizes, the progress of moves, and zones at risk
  */
 public record PlacementStatus(
@@ -24,46 +24,47 @@ public record PlacementStatus(
         List<String> obstacles,
         PlacementDetails details) {
     /**
-     * One host.
+     * The zone and load of one host.
      *
-     * @param id its id
-     * @param zone its {@link RaftHostBuilder#zone}; the last known one if it is silent. Empty if it has none, or nobody knows it
-     * @param replicas how many it has, including those that are being moved there or away
-     * @param leaders how many groups it leads
-     * @param problem why it takes no further replicas; empty if it does
+     * @param id the host's ID
+     * @param zone the host's {@link RaftHostBuilder#zone}, or its last known zone if it is unresponsive; empty if the
+     *     zone is unset or unknown
+     * @param replicas the number of replicas on the host, including those being moved to or from it
+     * @param leaders the number of groups that the host leads
+     * @param problem why the host cannot accept more replicas, or an empty string if it can
      */
     public record Host(long id, String zone, int replicas, int leaders, String problem) {}
 
     /**
-     * One group.
+     * The placement of one group's replicas.
      *
-     * @param name its name
-     * @param replicas how many it should have; 0 for one on every host
-     * @param hosts the ids of the hosts with replicas, ascending. During a move they include its source and its target
-     * @param leader the id of the host whose replica leads; 0 if none says so
+     * @param name the group's name
+     * @param replicas the desired number of replicas, or 0 for one on every host
+     * @param hosts the sorted IDs of the hosts that have a replica, including both source and target during a move
+     * @param leader the ID of the host that leads the group, or 0 if no host reports being the leader
      */
     public record Group(String name, int replicas, List<Long> hosts, long leader) {
-        /** Copies the list. */
+        /** Creates a group placement with an unmodifiable copy of the host list. */
         public Group {
             hosts = List.copyOf(hosts);
         }
     }
 
     /**
-     * A change of a group's hosts.
+     * A change in the hosts that run a group: a replica is moved, added or removed.
      *
      * @param group the group's name
-     * @param from the ids of the hosts that give up their replicas; empty if the group grows
-     * @param to the id of the host that gets a replica; 0 if the group shrinks
+     * @param from the IDs of the hosts that lose their replicas; empty if a replica is only added
+     * @param to the ID of the host that gets a replica; 0 if replicas are only removed
      */
     public record Move(String group, List<Long> from, long to) {
-        /** Copies the list. */
+        /** Creates a move with an unmodifiable copy of the source list. */
         public Move {
             from = List.copyOf(from);
         }
     }
 
-    /** Copies the lists. */
+    /** Creates a status with unmodifiable copies of the lists. */
     public PlacementStatus {
         hosts = List.copyOf(hosts);
         groups = List.copyOf(groups);
@@ -72,7 +73,7 @@ public record PlacementStatus(
         obstacles = List.copyOf(obstacles);
     }
 
-    /** A status without details. */
+    /** Creates a status with empty {@link PlacementDetails}. */
     public PlacementStatus(
             boolean paused,
             List<Host> hosts,
@@ -83,7 +84,9 @@ public record PlacementStatus(
         this(paused, hosts, groups, moving, planned, obstacles, PlacementFigures.NONE);
     }
 
-    /** Whether no move is under way or planned, and nothing is in the way. */
+    /**
+     * Returns true if the placement is stable: no replica move is in progress or planned, and there are no obstacles.
+     */
     public boolean isSettled() {
         return moving.isEmpty() && planned.isEmpty() && obstacles.isEmpty();
     }

@@ -6,44 +6,49 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes commands for the cluster: a member, a client, or a session of either. Code that only proposes takes this type, so that
- * its tests need no cluster.
+ * Submits commands to a cluster for replication. Members, clients and sessions all implement this interface. Code that
+ * only proposes commands can depend on it, and can then be tested without a cluster.
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public interface Proposer<C, R extends @Nullable Object> {
     /**
-     * Replicates a command, within the default time of the implementation; gives what {@code apply} returned for it, or fails
-     * with a {@link RaftException}.
+     * Replicates a command and applies it to the state machine, using the implementation's default timeout.
      *
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     CompletableFuture<R> propose(C command);
 
     /**
-     * Replicates a command; gives what {@code apply} returned for it, or fails with a {@link RaftException}.
+     * Replicates a command and applies it to the state machine, using the given timeout.
      *
-     * @param timeout how long it may take, greater than 0
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     CompletableFuture<R> propose(C command, Duration timeout);
 
     /**
-     * Replicates a command unless one with its key has been applied; otherwise as {@link #propose(Object)}. After a failure it can
-     * be repeated through any member or client, and then gives the first result. All members need this level of Coracle.
+     * Replicates a command and applies it at most once for the given idempotency key (request key), using the default
+     * timeout. After a failure, the command can be retried through any member or client, and a duplicate receives the
+     * original result. All members must run a Coracle version that supports idempotency keys.
      *
-     * @throws UnsupportedOperationException by default; Coracle's own proposers implement it
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws UnsupportedOperationException in the default implementation; Coracle's implementations override it
      */
     default CompletableFuture<R> propose(C command, Once once) {
         throw new UnsupportedOperationException(getClass().getName() + " does not take commands with keys");
     }
 
     /**
-     * The same within a time, which should be well below {@code keepKeys}.
+     * Replicates a command and applies it at most once for the given idempotency key (request key), using the given
+     * timeout. A retry receives the original result.
      *
-     * @param timeout how long it may take, greater than 0
-     * @throws UnsupportedOperationException by default; Coracle's own proposers implement it
+     * @param timeout the maximum time to wait, greater than 0 and well below {@code keepKeys}
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws UnsupportedOperationException in the default implementation; Coracle's implementations override it
      */
     default CompletableFuture<R> propose(C command, Once once, Duration timeout) {
         throw new UnsupportedOperationException(getClass().getName() + " does not take commands with keys");

@@ -6,28 +6,35 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that answers questions of processes that are no members: {@link RaftClient#query}. A question travels as
- * commands do, so it is one of the commands' type, and its answer one of the results'.
+ * A state machine that serves read-only queries from remote clients through {@link RaftClient#query}. Queries are
+ * serialized with the command codec and responses with the result codec, so they share the types of commands and
+ * results.
  *
- * @param <C> the commands, and the questions among them
- * @param <R> the results, and the answers among them
+ * @param <C> the type of the commands and queries
+ * @param <R> the type of the command results and query responses
  */
 public interface QueryableStateMachine<C, R extends @Nullable Object> extends StateMachine<C, R> {
     /**
-     * Answers a question, and changes nothing. Runs between two commands on the thread that applies them, so it must be quick.
-     * The message of what it throws reaches the client in a {@link CommandRefusedException}; the member continues. A query
-     * that hangs costs its member the leadership, and is refused instead of being repeated at the next leader.
+     * Executes a read-only query and returns the response. This method must not change the state. It runs between
+     * commands on the thread that applies them, so it must be fast.
+     *
+     * <p>If it throws, the client receives the exception's message in a {@link CommandRefusedException}, and the member
+     * keeps running. If it hangs, the member gives up its leadership, and the query is refused rather than retried on
+     * the next leader.
      */
     R query(C query);
 
     /**
-     * Answers a question now or later: a long read on another thread, or a {@link RaftClient#poll} when a command has made it
-     * true. The members call this method alone, like {@link #query}; by default it calls that.
+     * Executes a read-only query whose response may come later, such as a long read on another thread, or a
+     * {@link RaftClient#poll} that waits for a state change. Members call this method for every query, on the thread
+     * that applies commands. The default implementation delegates to {@link #query}.
      *
-     * <p>The thread that completes the stage also encodes the answer. Unanswered questions count among the member's pending
-     * requests, so limit their number.
+     * <p>The thread that completes the stage also encodes the response. Unfinished queries count toward the member's
+     * pending requests, so limit their number.
      *
-     * @param timeLeft after this time the stage is ignored, and the client asks again or gets a timeout. Answer "nothing yet" before.
+     * @param timeLeft the time after which the stage is ignored and the client retries or times out. A long poll should
+     *     complete with a "nothing yet" response before then
+     * @return a stage that completes with the response
      */
     default CompletionStage<R> queryAsync(C query, Duration timeLeft) {
         return CompletableFuture.completedFuture(query(query));

@@ -40,20 +40,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One running member of a cluster that replicates a {@link StateMachine}. Any member takes any request: what only the
- * leader can do is forwarded to it. All methods may be called by any thread.
- *
- * <p>Every future completes within its deadline: with its value, or exceptionally with a {@link RaftException} that says
- * what may be concluded. A request that is certainly not done, because there is no leader for the moment for example, is
- * tried again until the deadline; one whose fate is unknown never is, so that no command is applied twice by it, unless
- * it belongs to a {@link ClientSession}, which sees to that in another way.
- *
- * <p>The threads of the node run no callback of a future: see {@link RaftBuilder#callbackExecutor}. Waiting for a future that a
- * method returns, or polling it, does not wait for any callback.
- *
- * <p>{@link StateMachine#apply} may wait for {@link #statusAsync}, {@link #reports}, {@link #canStop} and {@link #stepDown}, and with a timeout
- * for {@link #stopped}. The other requests need the thread that runs it, at least when this member leads. Waiting there for one of
- * them, or for a stage that depends on one, throws {@link IllegalStateException}.
+ * A running member of a Raft cluster that replicates a {@link StateMachine}. Every member accepts every request, and
+ * forwards it to the leader if necessary. This class is thread-safe.
  *
  * <pre>{@code
  * try (Raft<String, Long, Journal> raft = Raft.builder(new Journal(), Codec.utf8(), Codec.int64())
@@ -65,17 +53,30 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * <p>Every future completes within its timeout, either with a value or with a {@link RaftException} that tells whether
+ * the request may have taken effect. A request that certainly had no effect, for example because there was no leader,
+ * is retried automatically until the timeout. A command whose outcome is unknown is not retried, so that it cannot be
+ * applied twice, unless a {@link ClientSession} or an idempotency key makes the retry safe.
+ *
+ * <p>Callbacks of futures never run on the member's Raft threads; see {@link RaftBuilder#callbackExecutor}. Waiting for
+ * a returned future, or polling it, does not depend on any callback having run.
+ *
+ * <p>{@link StateMachine#apply} may block on {@link #statusAsync}, {@link #reports}, {@link #canStop} and
+ * {@link #stepDown}, and with a timeout on {@link #stopped}. All other requests may need the thread that runs
+ * {@code apply}. Blocking that thread on such a request, or on a stage that depends on one, throws
+ * {@link IllegalStateException}.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <S> the type of the state machine
  */
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
-    // Invariant: exactly one of the two is set.
+    // Invariant: exactly one of own and pending is non-null.
     private final @Nullable GroupEngine<C, R, S> own;
     private final @Nullable PendingReplica<C, R, S> pending;
 
-    /** Whether a {@link RaftHost} decides the members. */
+    /** Whether this is a replica on a {@link RaftHost}, which then manages the group's membership. */
     private final boolean hosted;
 
     Raft(GroupEngine<C, R, S> engine, boolean hosted) {
@@ -90,16 +91,23 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         this.hosted = true;
     }
 
-    /** Begins to configure a member that replicates {@code machine}, which nobody else may change from now on. */
+    /**
+     * Returns a builder for a member that replicates the given state machine. From now on, only the member may modify
+     * the state machine.
+     *
+     * @param commands the codec for commands
+     * @param results the codec for the results of commands
+     */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> builder(
             S machine, Codec<C> commands, Codec<R> results) {
         return new RaftBuilder<>(machine, commands, results);
     }
 
     /**
-     * Replicates a command, within {@link RaftBuilder#requestTimeout}; gives what {@code apply} returned.
+     * Replicates a command and applies it to the state machine, waiting for up to {@link RaftBuilder#requestTimeout}.
      *
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     @Override
     public CompletableFuture<R> propose(C command) {
@@ -107,10 +115,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Replicates a command; gives what {@code apply} returned for it.
+     * Replicates a command and applies it to the state machine, using the given timeout.
      *
-     * @param timeout how long it may take, greater than 0
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
@@ -129,19 +138,22 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Replicates a command, within {@link RaftBuilder#requestTimeout}; gives the place of its entry in the log, too. With that
-     * {@link #readAt} reads from any member what the command has changed, without asking the leader. Refused by a leader of a
-     * version before this method, in a cluster that is being upgraded.
+     * Replicates a command like {@link #propose(Object)}, and also reports its log index. Pass the index to
+     * {@link #readAt} to read your own write on any member without contacting the leader. During a rolling upgrade, a
+     * leader that is too old to support this method refuses the request.
      *
-     * @throws IllegalArgumentException if the codec refuses the command
+     * @return a future that completes with the state machine's result and the command's log index
+     * @throws IllegalArgumentException if the command cannot be encoded
      */
     public CompletableFuture<Applied<R>> proposeWithIndex(C command) {
         return request(engine -> engine.commands().proposeWithIndex(command, timeout()));
     }
 
     /**
-     * Opens a client's session, within {@link RaftBuilder#requestTimeout}: what is proposed in it is applied once,
-     * however often it must be tried. Sessions cost a place in the replicated state, so a client opens one and keeps it.
+     * Opens a client session, in which each command is applied exactly once, however often it is retried. A session
+     * takes up space in the replicated state, so a client should open one and reuse it.
+     *
+     * @return a future that completes with the session within {@link RaftBuilder#requestTimeout}
      */
     public CompletableFuture<ClientSession<C, R>> openSession() {
         return request(
@@ -149,45 +161,54 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Continues a session that was opened by any member of the cluster: after a restart of the application, or on another
-     * machine. An application that has stored {@code id}, and the number of each command before it proposed the command, can
-     * propose commands with an unknown outcome again under the same numbers: the cluster applies each of them once.
+     * Resumes a client session that was opened on any member, for example after the application has restarted. If the
+     * application persisted the session ID and each command's sequence number before proposing it, it can propose
+     * commands with an unknown outcome again under the same numbers. The cluster applies each of them only once.
      *
-     * <p>Only one client may use the session at a time. The call sends nothing to the cluster: if the session has expired, its
+     * <p>Only one client may use a session at a time. This method sends no request; if the session has expired, its
      * first command fails.
      *
-     * <p>The earlier user of the session may have had the next 256 numbers applied. So until 256 numbers after the first
-     * success, a failure has the certainty {@link RaftException.Certainty#UNKNOWN} whatever its kind, unless the state machine
-     * refused the command or its number was another command's.
+     * <p>The session's previous user may already have used the next 256 sequence numbers. Until 256 numbers after the
+     * first successful command, every failure therefore has the certainty {@link RaftException.Certainty#UNKNOWN},
+     * unless the state machine refused the command or the number belonged to a different command.
      *
-     * @param nextSequence the number of the next command; answers to those below are not waited for any more
-     * @throws IllegalArgumentException if {@code nextSequence} is not greater than 0
+     * @param nextSequence the sequence number of the next command; the results of lower numbers are no longer needed
+     * @throws IllegalArgumentException if {@code nextSequence} is not positive
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
         return new ClientSession<>(engine().commands(), SessionWindow.resumed(id, nextSequence));
     }
 
     /**
-     * Reads the state, linearizably, within {@link RaftBuilder#requestTimeout}.
+     * Runs a linearizable read of this member's state, waiting for up to {@link RaftBuilder#requestTimeout}.
      *
-     * @param query see {@link #read(Consistency, Function, Duration)}
+     * @param query a fast, non-blocking function that reads the state; see
+     *     {@link #read(Consistency, Function, Duration)}
+     * @return a future that completes with the function's result
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(Function<? super S, ? extends T> query) {
         return read(Consistency.LINEARIZABLE, query, timeout());
     }
 
-    /** The same within {@link RaftBuilder#requestTimeout}. */
+    /**
+     * Reads this member's state with the given consistency level, waiting for up to {@link RaftBuilder#requestTimeout}.
+     *
+     * @param query a fast, non-blocking function that reads the state; see
+     *     {@link #read(Consistency, Function, Duration)}
+     * @return a future that completes with the function's result
+     */
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query) {
         return read(consistency, query, timeout());
     }
 
     /**
-     * Reads the state of this member, once it is as new as {@code consistency} asks.
+     * Reads this member's state as soon as it is up to date enough for the given consistency level.
      *
-     * @param query runs between two commands on the thread that applies them, so it must be quick, must not wait for
-     *     anything, and must not hand out parts of the state that commands change
-     * @param timeout how long it may take, greater than 0
+     * @param query a function that reads the state. It runs between commands on the thread that applies them, so it
+     *     must be fast, must not block, and must not return mutable parts of the state
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the function's result, or fails with a {@link RaftException}
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
@@ -196,27 +217,36 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Asks the leader's {@link QueryableStateMachine}, as {@link RaftClient#query} does. Unlike {@link #read}, this works while
-     * this member's own state is behind, for example because its disk hangs.
+     * Sends a query to the leader's {@link QueryableStateMachine}, like {@link RaftClient#query}. Unlike {@link #read},
+     * this works while this member's own state is lagging, for example because its disk hangs.
      *
-     * @param timeout how long it may take, greater than 0
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's response
      */
     public CompletableFuture<R> query(C question, Duration timeout) {
         GroupEngine<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.query(question, timeout, false);
     }
 
-    /** The same for a question whose answer the state machine may hold back, as {@link RaftClient#poll}. */
+    /**
+     * Sends a long-polling query to the leader's {@link QueryableStateMachine}, which may delay its response until the
+     * state changes; see {@link RaftClient#poll}.
+     *
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's response
+     */
     public CompletableFuture<R> poll(C question, Duration timeout) {
         GroupEngine<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.query(question, timeout, true);
     }
 
     /**
-     * Reads the state of this member, within {@link RaftBuilder#requestTimeout}, once it has applied an index: that of {@link
-     * #proposeWithIndex} for example.
+     * Reads this member's state once it has applied the given log index, such as one from {@link #proposeWithIndex}.
+     * Waits for up to {@link RaftBuilder#requestTimeout}.
      *
-     * @param query see {@link #read(Consistency, Function, Duration)}
+     * @param query a fast, non-blocking function that reads the state; see
+     *     {@link #read(Consistency, Function, Duration)}
+     * @return a future that completes with the function's result
      */
     public <T extends @Nullable Object> CompletableFuture<T> readAt(
             long index, Function<? super S, ? extends T> query) {
@@ -224,121 +254,140 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Completes when all members have applied an index, within {@link RaftBuilder#requestTimeout}. One that is down or far
-     * behind lets the future fail, with its name in the text.
+     * Returns a future that completes when all members have applied the given log index. If a member is down or does
+     * not catch up within {@link RaftBuilder#requestTimeout}, the future fails with an exception that names the member.
      */
     public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
         return this.<@Nullable Void>request(engine -> engine.reads().awaitAppliedEverywhere(index));
     }
 
-    /** This member's id. */
+    /** Returns this member's ID. */
     public long id() {
         return engineOrRoot().node().id();
     }
 
-    /** The address that the other members use, with the port that was bound. */
+    /**
+     * Returns the {@code host:port} address at which other members reach this member, with the port that was actually
+     * bound.
+     */
     public String raftAddress() {
         return engineOrRoot().context().contacts().ownAddress();
     }
 
-    /** The member that leads, as far as this member knows. */
+    /** Returns the current leader as far as this member knows, or an empty optional if it knows no leader. */
     public Optional<Member> leader() {
         return running() == null ? Optional.empty() : engine().view().leaderMember();
     }
 
     /**
-     * Tells whether this member leads, as far as it knows: another one may have been elected a moment ago. For work that runs
-     * on the leader alone, see {@link RaftListener}.
+     * Returns true if this member believes that it is the leader. Another member may have been elected a moment ago. To
+     * run work only on the leader, use a {@link RaftListener}.
      */
     public boolean isLeader() {
         return running() != null && engine().node().leader() == id();
     }
 
-    /** The current term, as far as this member knows. Unlike {@link #status()}, it does not wait for the node. */
+    /**
+     * Returns the current Raft term as far as this member knows. Unlike {@link #status()}, this method does not block.
+     */
     public long term() {
         return running() == null ? 0 : engine().node().term();
     }
 
     /**
-     * Completes with the leader once there is one that a majority follows, within {@link RaftBuilder#requestTimeout}: the
-     * cluster takes requests then.
+     * Waits asynchronously until the cluster has a leader that a majority follows, and can therefore serve requests.
+     *
+     * @return a future that completes with the leader, or fails after {@link RaftBuilder#requestTimeout}
      */
     public CompletableFuture<Member> awaitLeader() {
         return request(engine -> engine.reads().awaitLeader());
     }
 
-    /** The members, ascending by id, as of the last configuration that this member has applied. */
+    /** Returns the cluster's members, sorted by ID, as of the last membership change that this member has applied. */
     public List<Member> members() {
         return running() == null ? List.of() : engine().view().members();
     }
 
-    /** This member's {@link RaftBuilder#applicationVersion}. */
+    /** Returns the {@link RaftBuilder#applicationVersion} with which this member was started. */
     public int applicationVersion() {
         return engineOrRoot().context().versions().own().application();
     }
 
     /**
-     * The lowest application version of all members, learners included, as this member last heard it. It lags by up to
-     * three election timeouts and falls after a rollback; a member that has not answered yet counts with the required
-     * version. Use it to decide which features to offer, never inside {@code apply}.
+     * Returns the lowest application version among all members, including learners, as last heard by this member. The
+     * value lags by up to three election timeouts, and decreases after a rollback. A member that has not responded yet
+     * is assumed to run the required version. Use the value to decide which features to offer, but never inside
+     * {@code apply}, because it is not deterministic.
      */
     public int lowestApplicationVersion() {
         return engineOrRoot().context().versions().lowestApplicationVersion();
     }
 
     /**
-     * The application version below which no member can start or join, as of the last entry that this member has applied.
-     * See {@link RaftBuilder#commandVersion}.
+     * Returns the minimum application version that a member needs to start or join, as of the last entry that this
+     * member has applied.
+     *
+     * @see RaftBuilder#commandVersion
      */
     public int requiredApplicationVersion() {
         return engineOrRoot().context().versions().required().application();
     }
 
     /**
-     * What this member knows about itself. Waits for a turn of the node's loop.
+     * Returns this member's current Raft status. Blocks until the member's event loop has processed the request.
      *
-     * @throws RaftException if the node has stopped, or does not take part yet
+     * @throws RaftException if the member has stopped or is not participating in the cluster yet
      */
     public RaftStatus status() {
         return await(statusAsync());
     }
 
     /**
-     * When this member's certificate or one of its signers expires, whichever is first. Empty without TLS, or with
-     * credentials that do not reveal their certificate. Does not wait.
+     * Returns the earliest expiry time in this member's TLS certificate chain. The result is empty without TLS, or if
+     * the credentials do not expose their certificate. This method does not block.
      */
     public Optional<Instant> certificateExpiry() {
         return engineOrRoot().context().certificateExpiry();
     }
 
-    /** What this member knows about itself, without waiting. */
+    /**
+     * Returns a future that completes with this member's current Raft status. This is the non-blocking form of
+     * {@link #status()}.
+     */
     public CompletableFuture<RaftStatus> statusAsync() {
         return inspect((engine, reply) -> engine.status().status(deadline(), reply));
     }
 
-    /** The cluster's {@linkplain RaftBuilder#clusterName name}. */
+    /** Returns the {@linkplain RaftBuilder#clusterName name} of this member's cluster. */
     public String clusterName() {
         return engineOrRoot().context().identity().clusterName();
     }
 
-    /** The cluster's id, which is never 0. A cluster that was restored or recovered has a new one. */
+    /** Returns the cluster's ID, which is never 0. A cluster gets a new ID when it is restored or recovered. */
     public long clusterId() {
         return engine().context().identity().clusterId();
     }
 
-    /** Whose protocol the cluster speaks. */
+    /** Returns the wire protocol (dialect) that the cluster uses. */
     public Dialect dialect() {
         return engineOrRoot().context().identity().dialect();
     }
 
-    /** What each member says of itself, ascending by id; one that does not answer has a report that says so. */
+    /**
+     * Collects a status report from every member. An unresponsive member gets a report that states why it did not
+     * respond.
+     *
+     * @return a future that completes with the reports, sorted by member ID
+     */
     public CompletableFuture<List<MemberReport>> reports() {
         return inspect((engine, reply) -> engine.reports().collect(deadline(), reply));
     }
 
     /**
-     * Asks all members, and tells whether the cluster keeps a majority that can commit without one of them. A member whose
-     * version reports no status does not count towards that majority.
+     * Checks whether the given member can be stopped now, by asking all members whether a majority could still commit
+     * without it. A member that is too old to report its status does not count toward that majority.
+     *
+     * @return a future that completes with the verdict
      */
     public CompletableFuture<StopCheck> canStop(long id) {
         return inspect((engine, reply) -> engine.reports()
@@ -346,11 +395,15 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Compares digests of all members' snapshots, pinned at one index, while commands go on. Stops no member, whatever it
-     * finds. Members that are down, too slow or of an older version are reported as not compared. Needs a leader and a
-     * native cluster, and takes at least an election timeout. A later verification ends one that is still running.
+     * Checks that all members have the same state, by comparing digests of their snapshots at one log index. Commands
+     * continue meanwhile, and no member is stopped if the states differ. Members that are down, too slow or too old are
+     * reported as not compared.
      *
-     * @param timeout how long it may take, greater than 0; each member writes its state up to twice
+     * <p>Verification requires a leader and Coracle's native protocol, and takes at least one election timeout.
+     * Starting a verification aborts one that is still running.
+     *
+     * @param timeout the maximum time to wait, greater than 0; allow for each member to serialize its state up to twice
+     * @return a future that completes with the result of the comparison
      */
     public CompletableFuture<Verification> verify(Duration timeout) {
         return request(engine -> verify(engine, timeout));
@@ -373,25 +426,34 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return promise;
     }
 
-    /** The pending effects as this member has them, without waiting. Only the leader knows why they are pending. */
+    /**
+     * Returns this member's view of the pending events, timers and messages, without blocking. Only the leader's view
+     * includes the reasons for delays.
+     */
     public EffectsStatus effectsStatus() {
         return engine().effects().status();
     }
 
-    /** What an operator can do about this group's effects. */
+    /** Returns the administrative operations for this group's pending events, timers and messages. */
     public EffectsControl effects() {
         return ControlClient.of(engine().requests(), engine().effects().control());
     }
 
-    /** Hands leadership to a voter; done when it leads. Nothing is done if it leads already. */
+    /**
+     * Transfers leadership to the voter with the given ID. Has no effect if that voter is already the leader.
+     *
+     * @return a future that completes when that voter is the leader
+     */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
         return send(new TransferTask(id));
     }
 
     /**
-     * Lets this member ask for votes now. Whether it wins shows in {@link #leader}. Nothing happens within an election
-     * timeout after it has heard from a leader that may count on that ({@link Consistency#LEASE}) or still accepts its
-     * connections, or after it has started again; to change a leader that is well, use {@link #transferLeadership}.
+     * Makes this member start an election now. Check {@link #leader} for the outcome. To replace a healthy leader, use
+     * {@link #transferLeadership} instead.
+     *
+     * <p>The call has no effect within one election timeout after this member restarted, or after it last heard from a
+     * leader that may hold a {@linkplain Consistency#LEASE lease} or that still accepts its connections.
      */
     public void campaign() {
         RaftNode node = running() == null ? null : engine().node().get();
@@ -401,8 +463,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Lets this member give leadership up if it leads in {@code term}; refused otherwise. No term is ever set to what a
-     * caller says: the member moves on to the next one. Any member, this one too, may be elected then.
+     * Makes this member give up its leadership and advance to the next term. Any member, including this one, may win
+     * the following election.
+     *
+     * @param term the term in which this member is expected to be the leader; it is only compared, never adopted
+     * @return a future that completes when the member has stepped down, or fails if it is not the leader in that term
      */
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> stepDown(long term) {
@@ -410,15 +475,24 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
                 engine.leadership().stepDown(term, deadline(), Replies.onDone(reply, done -> reply.done(null))));
     }
 
-    /** Ends a joint configuration that waits for it; refused if the configuration is not joint. */
+    /**
+     * Completes a joint-consensus membership change that is waiting for an explicit transition to the new
+     * configuration.
+     *
+     * @return a future that completes when the joint configuration has ended, or fails if the configuration is not
+     *     joint
+     */
     public CompletableFuture<@Nullable Void> leaveJoint() {
         return send(new LeaveJointTask());
     }
 
     /**
-     * Takes a snapshot of this member's state, within {@link RaftBuilder#requestTimeout}; gives the index that it covers. It
-     * covers everything that was acknowledged to anybody before the call, provided that this member reaches a leader. One that
-     * reaches none logs a warning, and takes a snapshot of what it knows to be committed.
+     * Takes a snapshot of this member's state. If this member can reach the leader, the snapshot includes every command
+     * that was acknowledged before the call. Otherwise, the member logs a warning and takes a snapshot of what it knows
+     * to be committed.
+     *
+     * @return a future that completes within {@link RaftBuilder#requestTimeout} with the last log index that the
+     *     snapshot covers
      */
     public CompletableFuture<Long> snapshot() {
         return request(engine -> {
@@ -430,15 +504,16 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Writes a backup of the cluster, from which {@link StoppedMember#restore} begins another one: everything that was
-     * acknowledged to anybody before the call, and perhaps some of what follows. Takes a snapshot of this member, and returns
-     * when all of it is written. Must not be called by a query or by the state machine.
+     * Writes a backup of the cluster to a stream, from which {@link StoppedMember#restore} can create a new cluster.
+     * The backup contains every command that was acknowledged before the call, and possibly later ones. This method
+     * takes a snapshot and blocks until it has been written, so it must not be called from a query or from the state
+     * machine.
      *
-     * @param out stays open
-     * @throws IOException what the stream throws
+     * @param out the stream to write to, which is not closed
+     * @throws IOException if writing to the stream fails
      * @throws StorageException if the snapshot cannot be read
-     * @throws RaftException if there is no leader within {@link RaftBuilder#requestTimeout}, or the node has stopped
-     * @throws IllegalStateException in a cluster of raft-rs's dialect, which has no backups
+     * @throws RaftException if there is no leader within {@link RaftBuilder#requestTimeout}, or the member has stopped
+     * @throws IllegalStateException if the cluster uses the raft-rs dialect, which does not support backups
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         if (dialect() != Dialect.NATIVE) {
@@ -474,8 +549,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * When a member or a client last wrote a backup of the whole running cluster to its end; empty if none is known. Does not wait: a
-     * member that was down at that time learns of it soon after this call.
+     * Returns the time at which any member or client last completed a backup of the whole running cluster, or an empty
+     * optional if no backup is known. This method does not block. A member that was down during the backup learns of it
+     * shortly after this call.
      */
     public Optional<Instant> lastBackup() {
         return engineOrRoot().context().lastBackup().time();
@@ -490,8 +566,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Leaves the cluster for good: hands leadership over, removes itself, and stops; done when it is down. The directory
-     * is marked, so that it does not start again unless by {@link RaftBuilder#join}. The last voter cannot leave.
+     * Permanently leaves the cluster: this member transfers its leadership if necessary, removes itself from the
+     * membership, and stops. Its data directory is marked, and can be started again only with {@link RaftBuilder#join}.
+     * The last voter cannot leave.
+     *
+     * @return a future that completes when this member has stopped
      */
     public CompletableFuture<@Nullable Void> leave() {
         return hosted
@@ -501,8 +580,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Removes a member; done when the removal is applied. Nothing is done if it is no member any more. For this member it
-     * is the same as {@link #leave}. The rules of {@link #change} apply.
+     * Removes a member from the cluster, under the rules of {@link #change}. Has no effect if the member has already
+     * been removed. Passing this member's own ID is equivalent to {@link #leave}.
+     *
+     * @return a future that completes when the removal has been applied
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
         if (hosted) {
@@ -512,12 +593,15 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Promotes, demotes and removes members; done when that is applied. The voters change all at once. Refused, and tried
-     * again within {@link RaftBuilder#requestTimeout}, unless each promoted member and a majority of the new voters store
-     * and apply new entries. A removed voter may become a learner first; if the request ends there, it fails with an unknown
-     * outcome and can be repeated.
+     * Promotes, demotes and removes members. The set of voters changes atomically. The change is made only when each
+     * promoted member, and a majority of the new voters, are storing and applying new entries; until then it is retried
+     * for up to {@link RaftBuilder#requestTimeout}.
      *
-     * @throws IllegalArgumentException if there is nothing to change
+     * <p>A voter that is being removed may be demoted to a learner first. If the request is interrupted at that point,
+     * it fails with an unknown outcome and is safe to retry.
+     *
+     * @return a future that completes when the change has been applied
+     * @throws IllegalArgumentException if {@code changes} is empty
      */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
         return hosted ? refuseChange() : send(changes.task());
@@ -530,23 +614,28 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Completes, always with a value, when the node is down. NB: a node that runs out of memory ends, and so should its
-     * process: by {@link Runtime#halt}, since there may be no memory for anything else.
+     * Returns a future that completes with the stop reason when this member has stopped. The future never fails. If the
+     * member stopped because it ran out of memory, end the process with {@link Runtime#halt}, because there may not be
+     * enough memory for an orderly shutdown.
      *
-     * <p>Callbacks run on the thread that stopped the member, and {@link #close} waits five seconds for them. All callers
-     * share the future, so cancelling or completing it has no effect.
+     * <p>Callbacks run on the thread that stopped the member, and {@link #close} waits up to five seconds for them. All
+     * callers share the future, and canceling or completing it has no effect.
      */
     public CompletableFuture<StopReason> stopped() {
         return pending == null ? engine().stopped() : pending.stopped();
     }
 
     /**
-     * Stops the node and waits until it is down. If it leads it hands leadership over first, for which it takes no longer
-     * than an election timeout or a request. Requests under way fail: as stopped, or as unknown if they are in the log.
-     * For a state machine that hangs it waits five seconds, and as long for a snapshot that is being written; that state
-     * machine cannot be started again until it has returned. Then it waits up to five seconds for the callbacks of {@link
-     * #stopped}, unless one of them is the caller or is exiting the process. May be called again; not by a query or by the state
-     * machine, for which it would wait.
+     * Stops this member and blocks until it is down. A leader first transfers its leadership, which takes at most one
+     * election timeout or request timeout. In-flight requests fail as stopped, or with an unknown outcome if they are
+     * already in the log.
+     *
+     * <p>This method waits up to five seconds each for a hanging state machine and for a snapshot that is being
+     * written. Such a state machine cannot be started again until its call has returned. It then waits up to five
+     * seconds for the callbacks of {@link #stopped}, unless one of them is the caller or is exiting the process.
+     *
+     * <p>This method is idempotent. It must not be called from a query or from the state machine, because it waits for
+     * them.
      */
     @Override
     public void close() {
@@ -555,7 +644,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         }
     }
 
-    /** Null while the replica is {@linkplain RaftHost#pendingReplica pending}. Once there is one, it stays the same. */
+    /**
+     * Returns the engine, or null while the replica is {@linkplain RaftHost#pendingReplica pending}. Once there is an
+     * engine, it never changes.
+     */
     private @Nullable GroupEngine<C, R, S> running() {
         return pending == null ? own : pending.engine();
     }
@@ -595,7 +687,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return this.<@Nullable Void>request(engine -> engine.requests().sendVoid(task));
     }
 
-    /** Makes a request for which {@code apply} may wait. */
+    /** Makes a request that does not need the apply thread, so that {@code apply} may block on it. */
     private <T extends @Nullable Object> CompletableFuture<T> inspect(
             BiConsumer<GroupEngine<C, R, S>, Reply<T>> start) {
         return this.<T>request(engine -> {

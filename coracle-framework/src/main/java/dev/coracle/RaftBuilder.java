@@ -41,16 +41,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects how a member is to run, and starts it. Only {@link #raftAddress} and {@link #dataDirectory}, or else {@link
- * #inMemory}, have no default.
+ * Configures and starts a {@link Raft} member. The required settings are {@link #raftAddress} and either
+ * {@link #dataDirectory} or {@link #inMemory}.
  *
- * <p>The start mode, {@link #bootstrap}, {@link #join}, {@link #members} or {@link #founders}, counts once: a directory that holds a node
- * already continues as that node, with the id, the cluster and the members that it knows. What contradicts them is a
- * {@link StartException}.
+ * <p>The start mode ({@link #bootstrap}, {@link #join}, {@link #members} or {@link #founders}) matters only for an
+ * empty data directory. A member with existing data resumes with its stored ID, cluster and membership. Settings that
+ * contradict the stored data cause a {@link StartException}.
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <S> the type of the state machine
  */
 public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Settings<C, R, S> settings;
@@ -63,58 +63,68 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         settings.stateCodec = stateCodecOf(machine);
     }
 
-    /** The codec of a machine's snapshots; null unless the machine reveals it. */
+    /** Returns the codec of a state machine's snapshots, or null if the state machine does not expose it. */
     static @Nullable Codec<?> stateCodecOf(StateMachine<?, ?> machine) {
         return machine instanceof ValueStateMachine<?, ?, ?> values ? values.codec() : null;
     }
 
-    /** Validates values and writes them into {@code settings}, also for the builders of hosts and group types. */
+    /**
+     * Creates a builder that validates values and writes them to the given settings. The builders of hosts and group
+     * types reuse it.
+     */
     RaftBuilder(Settings<C, R, S> settings) {
         this.settings = settings;
     }
 
     /**
-     * How texts of exceptions call the settings, for programs whose users know them by other names: as options of a command
-     * line, or as keys of a file. The function gets the name of a method of this builder, {@code dataDirectory} for example,
-     * and should be set before the others. By default it returns what it gets.
+     * Sets how error messages name the settings, for a program that exposes them under other names, such as command
+     * line options or configuration keys. The function maps the name of a builder method, such as
+     * {@code dataDirectory}, to the name that users know. Call this method before the other setters. By default, the
+     * method names are used.
      */
     public RaftBuilder<C, R, S> settingNames(UnaryOperator<String> value) {
         settings.names = Objects.requireNonNull(value, "settingNames");
         return this;
     }
 
-    /** The address to listen on, {@code host:port}; an IPv6 address in brackets; port 0 lets the system pick one. */
+    /**
+     * Sets the {@code host:port} address on which this member listens. Enclose an IPv6 address in brackets. Port 0
+     * selects a free port.
+     */
     public RaftBuilder<C, R, S> raftAddress(String value) {
         settings.raftAddress = Objects.requireNonNull(value, "raftAddress");
         return this;
     }
 
     /**
-     * The address that the other members use, where it is not the one to listen on. By default {@link #raftAddress} with
-     * the port that was bound.
+     * Sets the {@code host:port} address at which other members reach this member, if it differs from the listen
+     * address. The default is {@link #raftAddress} with the port that was actually bound.
      */
     public RaftBuilder<C, R, S> advertiseAddress(String value) {
         settings.advertiseAddress = Objects.requireNonNull(value, "advertiseAddress");
         return this;
     }
 
-    /** Where the node keeps its log, snapshots and identity. Created if it is not there. One node a directory. */
+    /**
+     * Sets the directory in which this member stores its log, snapshots and identity. The directory is created if
+     * necessary, and must not be shared with another member.
+     */
     public RaftBuilder<C, R, S> dataDirectory(Path value) {
         settings.dataDirectory = Objects.requireNonNull(value, "dataDirectory");
         return this;
     }
 
     /**
-     * Keeps log, snapshots and identity in memory, instead of in a {@link #dataDirectory}: for tests, caches and examples.
-     * What is acknowledged is in the memory of a majority of the members and nowhere else, so <b>the cluster is lost once
-     * half of them have stopped</b> without others in their place.
+     * Keeps the log, snapshots and identity in memory instead of in a {@link #dataDirectory}. This is intended for
+     * tests, caches and examples. Acknowledged commands exist only in the memory of a majority, so <b>the cluster is
+     * lost once half of the members have stopped</b> without being replaced.
      *
-     * <p>A member that is started again is a new one, whatever it was before, as with an emptied directory. With {@link
-     * #join} it gets a new id, and the one before stays a member that is down until it is removed, or has left before it
-     * stopped. With {@link #members} it is refused, as long as the others know the one before, and must join instead.
+     * <p>A restarted member is a new member, as if its directory had been wiped. With {@link #join} it gets a new ID,
+     * and its old ID remains in the membership until it is removed, unless the member left before stopping. With
+     * {@link #members} it is refused as long as the others know its old identity, and must join instead.
      *
-     * <p>The log takes four times {@link #snapshotBytes} and 256 MiB at most, and requests are refused as {@link
-     * RaftException.Kind#NO_SPACE} from three quarters of that on; the two newest snapshots are kept beside it.
+     * <p>The log is limited to four times {@link #snapshotBytes} and 256 MiB. At three quarters of the limit, requests
+     * fail with {@link RaftException.Kind#NO_SPACE}. The two latest snapshots are kept in addition to the log.
      */
     public RaftBuilder<C, R, S> inMemory() {
         settings.inMemory = true;
@@ -122,25 +132,31 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Keeps the log in another store than etcd's files, in the folder {@code log} of the data directory; snapshots stay
-     * files. A directory keeps the kind of store that it was begun with.
+     * Sets a custom storage for the Raft log, replacing the default write-ahead log files in etcd's format. The storage
+     * uses the {@code log} subdirectory of the data directory, and snapshots remain files. An existing data directory
+     * cannot switch to another kind of storage.
      */
     public RaftBuilder<C, R, S> logStore(LogStoreFactory value) {
         settings.logStore = Objects.requireNonNull(value, "logStore");
         return this;
     }
 
-    /** An empty directory becomes the only member of a new cluster, and leads it at once. This is the default. */
+    /**
+     * Bootstraps a new cluster if the data directory is empty. This member becomes the only member and is the leader
+     * immediately. This is the default start mode.
+     */
     public RaftBuilder<C, R, S> bootstrap() {
         return bootstrap(new String[0]);
     }
 
     /**
-     * The same, after a question to others: if a node at one of these addresses has a cluster already, an empty directory
-     * joins it. So the founder of a cluster can be started with the same arguments after its disk was lost, and begins no
-     * second cluster, as long as one of its companions answers.
+     * Bootstraps a new cluster if the data directory is empty, unless a member at one of the given addresses already
+     * belongs to a cluster, in which case this member joins it. The first member can therefore be restarted with the
+     * same settings after losing its disk without creating a second cluster, as long as one of the other members
+     * responds.
      *
-     * @param companionAddresses where other members listen, or will; this one's own address does no harm
+     * @param companionAddresses the addresses of the other current or future members; this member's own address may be
+     *     included
      */
     public RaftBuilder<C, R, S> bootstrap(String... companionAddresses) {
         settings.mode = new Settings.Mode.Create(List.of(companionAddresses));
@@ -148,12 +164,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * An empty directory becomes a new member of the cluster that the nodes at these addresses belong to, with an id
-     * that the cluster gives it. One address that answers is enough. So does a directory whose node has left.
+     * Joins an existing cluster through the given {@code host:port} addresses, if the data directory is empty or its
+     * member has left the cluster. One reachable member is enough. The cluster assigns the new member's ID.
      *
-     * <p>The member takes part as a learner first, and votes when it has caught up. If that is not done when the time of
-     * the start is over, the start returns all the same and the rest follows by itself, after a restart too.
-     * The same holds, sooner, while a voter is down or lags; {@link RaftStatus#warnings} then names that voter.
+     * <p>The member starts as a learner, and is promoted to a voter when it has caught up. If that takes longer than
+     * the start timeout, {@code start} returns anyway and the promotion happens in the background, even after a
+     * restart. {@code start} returns sooner if the promotion must wait for a voter that is down or lagging;
+     * {@link RaftStatus#warnings} then names that voter.
      */
     public RaftBuilder<C, R, S> join(String... memberAddresses) {
         if (memberAddresses.length == 0) {
@@ -164,11 +181,11 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * With {@link #join}: the new member takes the place of another one that does not come back, which is
-     * removed by the rules of {@link Raft#change}. A member that joins at the address of another one takes its place
-     * unasked. Without effect on a directory that is a member already.
+     * Makes a member that {@linkplain #join joins} replace a member that is permanently lost. The lost member is
+     * removed under the rules of {@link Raft#change}. This setting is not needed to replace a member at the same
+     * address, which happens automatically. It is ignored if the data directory already belongs to a member.
      *
-     * @param memberId the id of the member that is lost
+     * @param memberId the ID of the lost member
      */
     public RaftBuilder<C, R, S> replaces(long memberId) {
         settings.require(memberId != 0, "replaces", memberId, "must not be 0");
@@ -177,8 +194,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * With {@link #join}: whether the new member stays a learner, which gets the log, answers reads and does not vote, until
-     * it is promoted by {@link Raft#change}. Without effect on a directory that is a member already. Default false.
+     * Sets whether a member that {@linkplain #join joins} remains a non-voting learner until it is promoted with
+     * {@link Raft#change}. A learner replicates the log and serves reads. This setting is ignored if the data directory
+     * already belongs to a member. The default is false.
      */
     public RaftBuilder<C, R, S> learner(boolean value) {
         settings.learner = value;
@@ -186,9 +204,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How much this member is to lead, compared with the others: a member votes for no candidate of a lower priority whose
-     * log is not longer than its own. No leader is replaced for it, and it does not count in a transfer or while this
-     * member could not serve as a leader. Default 0, for each member its own.
+     * Sets this member's election priority. A member does not vote for a candidate with a lower priority, unless the
+     * candidate's log is longer than its own. Priority never deposes a current leader, and is ignored during a
+     * leadership transfer and while this member is unable to serve as leader. The default is 0.
      */
     public RaftBuilder<C, R, S> priority(long value) {
         settings.priority = value;
@@ -196,14 +214,16 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * An empty directory becomes one of the first members of a new cluster. Every first member is started with the same
-     * list. This one is the member whose address is {@link #advertiseAddress}, or the one that {@link #id} names.
+     * Bootstraps a new cluster from a static list of initial members, if the data directory is empty. Start every
+     * initial member with the same list. This member finds its own entry by its {@link #advertiseAddress}, or by
+     * {@link #id} if that is set.
      *
-     * <p>At the first start the node waits with its vote until a majority of the others confirms that they do not know its
-     * id with another data directory, which takes all members of a list of three: a member whose directory was lost must not
-     * vote again under its old id (it could have voted already).
+     * <p>On its first start, the member does not vote until a majority of the other members confirm that they have not
+     * seen its ID with a different data directory. In a cluster of three, all members must therefore be running. This
+     * check prevents a member that lost its directory from voting twice under the same ID.
      *
-     * @param members at least one voter; ids and addresses differ; at most one {@link Member.Role#LEADER}
+     * @param members the initial members, with distinct IDs and addresses, at least one voter, and at most one
+     *     {@link Member.Role#LEADER}
      */
     public RaftBuilder<C, R, S> members(List<Member> members) {
         String name = settings.name("members");
@@ -236,21 +256,26 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * One setting for all members, whenever they start and whatever their directories hold, as the pods of a StatefulSet need
-     * it. An empty directory asks these addresses, and:
+     * Sets the addresses of the cluster's initial members (founders), and lets this member decide automatically whether
+     * to bootstrap or join. All members can use the same setting at every start, which suits the pods of a Kubernetes
+     * StatefulSet. A member with an empty data directory contacts these addresses, and then:
      *
      * <ul>
-     *   <li>joins their cluster with a new id if there is one, which needs a majority of its voters. It takes the place of a
-     *       member that had its address, so a member whose directory was lost replaces itself. So does one that was removed;
-     *   <li>founds a cluster with the others if its {@link #advertiseAddress} is in the list, and <b>all</b> of them have
-     *       answered for one {@link #requestTimeout} that they are empty;
-     *   <li>otherwise waits, <b>without a time limit</b>, and logs for whom. An interrupt ends the wait.
+     *   <li>joins with a new ID if a cluster exists, which requires a majority of its voters. It replaces any member
+     *       that had the same address, so a member that lost its directory replaces itself. A member that was removed
+     *       rejoins in the same way;
+     *   <li>bootstraps a cluster with the others if its {@link #advertiseAddress} is in the list, and <b>all</b> listed
+     *       members have reported empty directories for one {@link #requestTimeout};
+     *   <li>otherwise waits <b>indefinitely</b>, and logs which members it is waiting for. Interrupting the thread ends
+     *       the wait.
      * </ul>
      *
-     * <p>If the addresses are {@code NAME-0}, {@code NAME-1} and so on with the same domain and port, the next six such names
-     * are asked too, so that later members are found when all founders have lost their directories. Native dialect only.
+     * <p>If the addresses are {@code NAME-0}, {@code NAME-1} and so on with the same domain and port, the next six such
+     * names are contacted too. This finds later members even if all initial members have lost their directories. This
+     * mode requires Coracle's native protocol.
      *
-     * @param addresses of the first members, usually three, in any order; the same on all members, also on later ones
+     * @param addresses the {@code host:port} addresses of the initial members, usually three, in any order. Use the
+     *     same list on all members, including those added later
      */
     public RaftBuilder<C, R, S> founders(String... addresses) {
         String name = settings.name("founders");
@@ -268,7 +293,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** Which of {@link #members} this node is, where its address does not tell. Not 0. */
+    /**
+     * Sets which entry of the {@link #members} list is this member, for when the address does not identify it. The ID
+     * must not be 0.
+     */
     public RaftBuilder<C, R, S> id(long value) {
         settings.require(value != 0, "id", value, "must not be 0");
         settings.id = value;
@@ -276,10 +304,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Whose bytes a new cluster speaks, for good. {@link Dialect#NATIVE} by default; {@link Dialect#RAFT_RS} makes it one
-     * that nodes of raftify can be members of, which lacks what is said in the guide on mixed clusters. A node that joins
-     * learns it from the members, and is refused if it is another than what is given here. {@link Dialect#ETCD} is not
-     * run by the framework.
+     * Sets the wire protocol (dialect) of a new cluster, which cannot be changed later. The default is
+     * {@link Dialect#NATIVE}. {@link Dialect#RAFT_RS} allows raftify nodes to be members, but lacks some features, as
+     * described in the guide on mixed clusters. {@link Dialect#ETCD} is not supported here.
+     *
+     * <p>A joining member adopts the cluster's dialect, and is refused if it was explicitly configured with a different
+     * one.
      */
     public RaftBuilder<C, R, S> dialect(Dialect value) {
         settings.require(value != Dialect.ETCD, "dialect", value, "must be NATIVE or RAFT_RS");
@@ -287,7 +317,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** The name of the cluster, the same on all members: nodes of another cluster are refused. Default "default". */
+    /**
+     * Sets the cluster's name, which must be the same on all members. Members with a different name are refused. The
+     * default is {@code "default"}.
+     */
     public RaftBuilder<C, R, S> clusterName(String value) {
         settings.require(
                 !value.isBlank() && value.length() <= 200 && value.chars().noneMatch(Character::isISOControl),
@@ -299,8 +332,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * What the cluster runs: joiners, clients and data directories of another kind are refused. Default {@link
-     * ClusterKind#APPLICATION}, which keeps stores out but not other applications.
+     * Sets the kind of application that the cluster runs. Joining members, clients and data directories of a different
+     * kind are refused. The default is {@link ClusterKind#APPLICATION}, which excludes stores but matches every other
+     * application.
      */
     public RaftBuilder<C, R, S> kind(ClusterKind value) {
         settings.kind = Objects.requireNonNull(value, "kind").toString();
@@ -308,25 +342,31 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** How long a request may take that names no time of its own. Greater than 0, default 5 s. */
+    /** Sets the timeout for requests that do not specify their own. Must be positive. The default is 5 seconds. */
     public RaftBuilder<C, R, S> requestTimeout(Duration value) {
         settings.requestTimeout = positive("requestTimeout", value);
         return this;
     }
 
-    /** The length of a tick, the unit of elections and heartbeats. Greater than 0, default 100 ms; the same everywhere. */
+    /**
+     * Sets the duration of a tick, the time unit for election timeouts and heartbeats. Must be positive and the same on
+     * all members. The default is 100 ms.
+     */
     public RaftBuilder<C, R, S> tickInterval(Duration value) {
         settings.tickInterval = positive("tickInterval", value);
         return this;
     }
 
-    /** How many ticks a follower waits for its leader. More than {@link #heartbeatTicks}, default 10. */
+    /**
+     * Sets the election timeout: the number of ticks that a follower waits to hear from the leader before it may start
+     * an election. Must be greater than {@link #heartbeatTicks}. The default is 10.
+     */
     public RaftBuilder<C, R, S> electionTicks(int value) {
         settings.electionTicks = value;
         return this;
     }
 
-    /** How many ticks lie between two heartbeats. Greater than 0, default 1. */
+    /** Sets the number of ticks between the leader's heartbeats. Must be positive. The default is 1. */
     public RaftBuilder<C, R, S> heartbeatTicks(int value) {
         settings.heartbeatTicks = value;
         return this;
@@ -344,8 +384,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * After how many bytes of entries a snapshot is taken, as {@link #snapshotEntries} says, too. Greater than 0, default
-     * 64 MiB.
+     * Sets the total size of log entries, in bytes, after which a snapshot is taken. Must be positive. The default is
+     * 64 MiB, and is stretched for large states as described for {@link #snapshotEntries}.
      */
     public RaftBuilder<C, R, S> snapshotBytes(long value) {
         settings.require(value > 0, "snapshotBytes", value, "must be greater than 0");
@@ -355,8 +395,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How long after a snapshot the next one is taken, if anything was applied since; zero for no such limit. Not
-     * negative, at most 365 days, default zero: the two limits above bound the log and how long a restart takes.
+     * Sets the maximum time between snapshots, which applies only if commands have been applied since the last
+     * snapshot. Must be between zero and 365 days. The default is zero, which disables time-based snapshots;
+     * {@link #snapshotEntries} and {@link #snapshotBytes} already bound the log size and restart time.
      */
     public RaftBuilder<C, R, S> snapshotInterval(Duration value) {
         settings.require(
@@ -369,10 +410,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Whether there may be members of versions before client sessions, or this one may have to go back to such a version.
-     * Then snapshots are written as those versions read them, unless there are sessions already, and a leader opens no
-     * session. Such snapshots carry no hash of what was applied: members that have restarted from one are not compared with
-     * others over what came before. No released version needs this; default false.
+     * Sets whether to stay compatible with Coracle versions that predate client sessions, for a mixed cluster or a
+     * rollback. No released version needs this setting. The default is false.
+     *
+     * <p>If it is enabled, the leader opens no sessions, and snapshots use the old format unless sessions already
+     * exist. Such snapshots contain no hash of the applied entries, so a member that restarts from one is not checked
+     * for divergence before that point.
      */
     public RaftBuilder<C, R, S> olderMembers(boolean value) {
         settings.olderMembers = value;
@@ -380,8 +423,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * The application's version. Raise it with each release that adds or changes commands, see {@link #commandVersion}. Not
-     * negative; default 0, which is also the version of members whose Coracle does not have this setting.
+     * Sets the version number of the application. Increase it with each release that adds or changes commands; see
+     * {@link #commandVersion}. Must not be negative. The default is 0, which is also assumed for members whose Coracle
+     * version predates this setting.
      */
     public RaftBuilder<C, R, S> applicationVersion(int value) {
         settings.require(value >= 0, "applicationVersion", value, "must not be negative");
@@ -390,10 +434,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Tells which {@link #applicationVersion} a command needs; by default 0, which every member has. Until all members run
-     * that version and answer, the command fails as {@link RaftException.Kind#REFUSED} with {@link
-     * RaftException.Certainty#RETRY}. Before the first such command is accepted, the cluster begins to require its version
-     * for good: older members can neither start nor join. The function must be fast and thread-safe. Native dialect only.
+     * Sets a function that returns the {@link #applicationVersion} that a command requires. By default, every command
+     * requires version 0. The function must be fast and thread-safe. This setting requires Coracle's native protocol.
+     *
+     * <p>Until all members are reachable and run the required version, the command fails as
+     * {@link RaftException.Kind#REFUSED} with {@link RaftException.Certainty#RETRY}. Before it accepts the first such
+     * command, the cluster permanently raises its minimum version, so older members can no longer start or join.
      */
     public RaftBuilder<C, R, S> commandVersion(ToIntFunction<? super C> value) {
         settings.commandVersion = Objects.requireNonNull(value, "commandVersion");
@@ -401,11 +447,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Tells which {@linkplain MemberReport#formatLevel level of Coracle} a command needs, for commands that were introduced
-     * together with a Coracle release instead of an {@link #applicationVersion}; by default 0. A command of level 2 is refused
-     * while a member was last seen with level 1, and does not prevent a rollback. Higher levels work like {@link
-     * #commandVersion}. The number 4 stands for level 3 with a {@link DiskStateMachine} on every member; level 5 asks for no
-     * kind of machine.
+     * Sets a function that returns the Coracle {@linkplain MemberReport#formatLevel format level} that a command
+     * requires, for commands that are introduced by a Coracle release. By default, every command requires level 0. For
+     * Coracle's own modules; applications use {@link #commandVersion} instead.
+     *
+     * <p>A level 2 command is refused while any member was last seen at level 1, and does not prevent a rollback.
+     * Higher levels work like {@link #commandVersion}. Level 4 means level 3 with a {@link DiskStateMachine} on every
+     * member, whereas level 5 allows any state machine.
      */
     public RaftBuilder<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         settings.commandLevel = Objects.requireNonNull(value, "commandLevel");
@@ -413,10 +461,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How many entries before a snapshot are kept for members that are a little behind, within {@link #snapshotBytes}. Not
-     * negative; the default is 5,000, and no limit for a {@link DiskStateMachine}. While its disk has room, a leader also keeps
-     * what follows a snapshot until the receiver has caught up and, for a {@code DiskStateMachine}, what any member lacks, up
-     * to the size of the state.
+     * Sets the number of log entries to retain before a snapshot, so that slightly lagging members can catch up without
+     * a snapshot transfer. The retained entries are also limited by {@link #snapshotBytes}. Must not be negative. The
+     * default is 5,000, or unlimited for a {@link DiskStateMachine}.
+     *
+     * <p>While it has free disk space, a leader also retains the entries after a snapshot that it sent, until the
+     * receiver has caught up. With a {@code DiskStateMachine}, it retains the entries that any member is missing, up to
+     * the size of the state.
      */
     public RaftBuilder<C, R, S> catchUpEntries(int value) {
         settings.require(value >= 0, "catchUpEntries", value, "must not be negative");
@@ -426,8 +477,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How many snapshots may be on their way to other members at once, and how many on their way to this one. Greater
-     * than 0, default 4; further ones wait.
+     * Sets the maximum number of concurrent snapshot transfers, which applies separately to sending and to receiving.
+     * Further transfers wait. Must be positive. The default is 4.
      */
     public RaftBuilder<C, R, S> maxSnapshotTransfers(int value) {
         settings.require(value > 0, "maxSnapshotTransfers", value, "must be greater than 0");
@@ -436,8 +487,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How many bytes of snapshots may leave in a second, and how many may arrive. At least 1 MiB and at most 1 TiB, or 0
-     * for no limit; default 100 MiB, which leaves other messages their room on a line of a gigabit.
+     * Sets the bandwidth limit for snapshot transfers in bytes per second, which applies separately to sending and to
+     * receiving. Must be between 1 MiB and 1 TiB, or 0 for no limit. The default is 100 MiB, which leaves bandwidth for
+     * other messages on a gigabit link.
      */
     public RaftBuilder<C, R, S> snapshotBytesPerSecond(long value) {
         settings.require(
@@ -449,14 +501,20 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** The size of the files of etcd's kind of log, in bytes. At least 4,096, default 64,000,000. */
+    /**
+     * Sets the size of each segment file of the default write-ahead log, in bytes. Must be at least 4,096. The default
+     * is 64,000,000.
+     */
     public RaftBuilder<C, R, S> segmentBytes(int value) {
         settings.require(value >= 4_096, "segmentBytes", value, "must be at least 4096");
         settings.segmentBytes = value;
         return this;
     }
 
-    /** How large a command may be, in bytes. From 1 to 8 MiB, default 1 MiB; the same on all members. */
+    /**
+     * Sets the maximum size of an encoded command, in bytes. Must be between 1 byte and 8 MiB, and the same on all
+     * members. The default is 1 MiB.
+     */
     public RaftBuilder<C, R, S> maxEntryBytes(int value) {
         settings.require(value > 0 && value <= 8 << 20, "maxEntryBytes", value, "must be from 1 to " + (8 << 20));
         settings.maxEntryBytes = value;
@@ -465,9 +523,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How many bytes of requests may be under way on this member, each counting its command and about a hundred bytes
-     * besides; more are refused as {@link RaftException.Kind#OVERLOADED}. Default 64 MiB, of which requests from other
-     * processes take at most an eighth of the heap.
+     * Sets the maximum total size of in-flight requests on this member, in bytes. Each request counts as its command
+     * plus about 100 bytes. Further requests fail with {@link RaftException.Kind#OVERLOADED}. The default is 64 MiB,
+     * and additionally limits requests from other processes to an eighth of the heap.
      */
     public RaftBuilder<C, R, S> maxPendingBytes(long value) {
         settings.require(value > 0, "maxPendingBytes", value, "must be greater than 0");
@@ -476,15 +534,20 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** Whether {@link Raft#query} sends a query to a second leader, as {@link RaftClient.Builder#repeatLostQueries}. Default true. */
+    /**
+     * Sets whether {@link Raft#query} retries a query on the next leader if the first leader fails before it responds.
+     * The default is true.
+     *
+     * @see RaftClient.Builder#repeatLostQueries
+     */
     public RaftBuilder<C, R, S> repeatLostQueries(boolean value) {
         settings.repeatLostQueries = value;
         return this;
     }
 
     /**
-     * Whether an empty directory is refused. For supervisors to set after a node's first start, so that a volume that was
-     * not mounted does not look like a new node. Default false.
+     * Sets whether the start fails if the data directory is empty. Enable this after a member's first start, so that an
+     * unmounted volume is not mistaken for a new member. The default is false.
      */
     public RaftBuilder<C, R, S> requireData(boolean value) {
         settings.requireData = value;
@@ -492,11 +555,14 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Releases a founder that has stopped because another cluster of the same name expects a member at its address, which is
-     * what happens after a founder's directory was emptied. Set it only if the founder's own cluster is the right one. One
-     * start with it releases the directory permanently; a member {@link #inMemory} needs it at each start.
+     * Allows a bootstrapped member to start although another cluster with the same name expects a member at its
+     * address. Such a conflict stops the member, and typically means that it bootstrapped a second cluster after its
+     * data directory was wiped. Use this setting only if this member's own cluster is the right one.
      *
-     * @param clusterId the other cluster's id, as the error names it
+     * <p>One start with this setting clears the conflict permanently, except for an {@link #inMemory} member, which
+     * needs it at every start.
+     *
+     * @param clusterId the other cluster's ID, as given in the error message
      */
     public RaftBuilder<C, R, S> ignoreCluster(String clusterId) {
         settings.require(
@@ -509,11 +575,14 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Skips a command that stops the state machine: it counts as refused, and is not even decoded. Use it only for an entry
-     * that no member has applied, and set it on every member, also on later ones; members that disagree stop as diverged.
-     * May be called several times. Has no effect on an entry without a command. A member of another cluster does not start.
+     * Skips a log entry whose command crashes the state machine (a poison command). The command is treated as refused,
+     * and is not decoded. Use this only for an entry that no member has applied, and set it on every current and future
+     * member; members that disagree diverge and stop.
      *
-     * @param entry {@code CLUSTER:INDEX}, as the text of the {@link StopReason} names it
+     * <p>Call this method repeatedly to skip several entries. It has no effect on an entry without a command. The
+     * member does not start if the entry belongs to a different cluster.
+     *
+     * @param entry the entry as {@code CLUSTER:INDEX}, as given in the message of the {@link StopReason}
      */
     public RaftBuilder<C, R, S> skipEntry(String entry) {
         EntryName parsed = EntryName.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
@@ -523,10 +592,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Refuses commands before they enter the log, for what can be said of a command without the state: the check throws a
-     * {@link CommandRefusedException}. It runs on the thread that proposes, and again on the leader for commands that come from
-     * elsewhere, so any number of threads call it at once. Anything else that it throws fails that request alone. By default
-     * no command is refused.
+     * Sets a stateless validation that runs before a command is appended to the log. The check rejects a command by
+     * throwing a {@link CommandRefusedException}; any other exception fails only that request. By default, all commands
+     * are accepted.
+     *
+     * <p>The check must be thread-safe. It runs on the proposing thread, and again on the leader for commands that come
+     * from other processes.
      */
     public RaftBuilder<C, R, S> commandCheck(Consumer<? super C> value) {
         settings.commandCheck = Objects.requireNonNull(value, "commandCheck");
@@ -535,10 +606,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Publishes the events of a topic while this member leads. Every member needs one for each topic: the events of a topic without
-     * one wait, and are a warning.
+     * Registers the publisher for a topic's events, which is called while this member is the leader. Every member needs
+     * a publisher for each topic. Events of a topic without a publisher remain pending and cause a warning.
      *
-     * @throws IllegalArgumentException if the topic has a publisher already
+     * @throws IllegalArgumentException if the topic already has a publisher
      */
     public <T> RaftBuilder<C, R, S> publisher(Topic<T> topic, Publisher<T> publisher) {
         Map<String, TopicPublisher<?>> all = new TreeMap<>(settings.publishers);
@@ -554,9 +625,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * The {@link #applicationVersion} in which the machine became an {@link ActiveStateMachine}. Its effects begin when all members
-     * have that version, and older ones can neither start nor join from then on. Keep the value in later versions. The default, 0,
-     * is for an application that has always had effects.
+     * Sets the {@link #applicationVersion} in which the state machine became an {@link ActiveStateMachine}. Effects are
+     * enabled once all members run that version, after which older versions can no longer start or join. Keep the value
+     * unchanged in later releases. The default is 0, for an application that has always used effects.
      */
     public RaftBuilder<C, R, S> effectsSince(int value) {
         settings.require(value >= 0, "effectsSince", value, "must not be negative");
@@ -565,9 +636,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * How much of the heap the pending events and messages may take, and as much again the timers, and the keys. Beyond it the leader
-     * refuses commands, or new keys, as {@link RaftException.Kind#OVERLOADED}. Each counts with 100 to 300 bytes beside its content.
-     * Greater than 0; by default an eighth of the heap.
+     * Sets the heap limit for pending effects, in bytes. The limit applies separately to events and messages together,
+     * to timers, and to idempotency keys. Each item counts as its content plus 100 to 300 bytes. At the limit, the
+     * leader rejects commands, or new keys, with {@link RaftException.Kind#OVERLOADED}. Must be positive. The default
+     * is an eighth of the heap.
      */
     public RaftBuilder<C, R, S> maxEffectBytes(long value) {
         settings.require(value > 0, "maxEffectBytes", value, "must be greater than 0");
@@ -576,19 +648,23 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Tells which commands never emit, send or schedule; they may cancel. The leader takes them although the events, messages or timers
-     * are at {@link #maxEffectBytes}. A new {@linkplain Once key} still needs room among the keys. Must be fast and thread-safe. By
-     * default it is true of no command.
+     * Sets a predicate that identifies commands that never emit events, send messages or schedule timers; canceling
+     * timers is allowed. The leader accepts these commands even when the pending effects have reached
+     * {@link #maxEffectBytes}, although a new {@linkplain Once idempotency key} still needs capacity. The predicate
+     * must be fast and thread-safe. By default, it matches no command.
      *
-     * <p>If such a command adds effects after all, they count as usual. Once a full group has grown by another half of its limit, it
-     * refuses these commands too.
+     * <p>If a matching command does add effects, they are processed as usual. Once the pending effects exceed the limit
+     * by half, matching commands are rejected too.
      */
     public RaftBuilder<C, R, S> addsNoEffects(Predicate<? super C> value) {
         settings.addsNoEffects = Objects.requireNonNull(value, "addsNoEffects");
         return this;
     }
 
-    /** How long a {@linkplain Once key} is kept, by the leader's clock. From a millisecond to 365 days, default 10 minutes. */
+    /**
+     * Sets how long {@linkplain Once idempotency keys} (request keys) are retained, measured by the leader's clock.
+     * Must be between 1 millisecond and 365 days. The default is 10 minutes.
+     */
     public RaftBuilder<C, R, S> keepKeys(Duration value) {
         settings.require(
                 value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(Duration.ofDays(365)) <= 0,
@@ -600,15 +676,19 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** Hears of leadership, of the members and of this member's end. May be called several times, for several listeners. */
+    /**
+     * Adds a listener that is notified of leadership changes, membership changes and this member's shutdown. Call this
+     * method repeatedly to add several listeners.
+     */
     public RaftBuilder<C, R, S> listener(RaftListener value) {
         settings.listeners.add(Objects.requireNonNull(value, "listener"));
         return this;
     }
 
     /**
-     * Whether the process may end while the member runs. By default it may, as all threads of the member are daemons; with
-     * {@code false} the process lives until the member has stopped. It has no effect in a {@link World} with threads of its own.
+     * Sets whether the JVM may exit while this member is running. The default is true, because all of the member's
+     * threads are daemon threads. If false, the member keeps the JVM alive until it stops. This setting has no effect
+     * in a {@link World} that provides its own threads.
      */
     public RaftBuilder<C, R, S> daemonThreads(boolean value) {
         settings.daemonThreads = value;
@@ -616,10 +696,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Where the callbacks of requests' futures run; by default on Coracle's own threads, not on the common pool. The executor
-     * may be direct or busy: that delays callbacks and the futures derived from them, but no request. A callback that it
-     * rejects runs on Coracle's threads. A thread that adds a callback to a future that is done runs that future's callbacks
-     * itself. The member does not shut the executor down.
+     * Sets the executor that runs the callbacks of returned futures. By default, callbacks run on Coracle's own
+     * threads, not on the common pool. The member does not shut the executor down.
+     *
+     * <p>A direct or busy executor delays callbacks and dependent futures, but never the requests themselves. A
+     * callback that the executor rejects runs on Coracle's threads. A thread that adds a callback to a completed future
+     * runs that future's callbacks itself.
      */
     public RaftBuilder<C, R, S> callbackExecutor(Executor value) {
         settings.callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
@@ -628,8 +710,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Names the codec with which the state machine writes its snapshots, so that a forbidden change of its {@link
-     * Codec#records records} is refused at the start. The codec of a {@link ValueStateMachine} is known without this.
+     * Declares the codec with which the state machine writes its snapshots, so that an incompatible schema change in
+     * its {@link Codec#records records} is detected at startup. This is not needed for a {@link ValueStateMachine},
+     * whose codec is already known.
      */
     public RaftBuilder<C, R, S> stateCodec(Codec<?> value) {
         settings.stateCodec = Objects.requireNonNull(value, "stateCodec");
@@ -637,10 +720,11 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Allows a start that was refused because the types of {@link Codec#records} have changed. Nothing is converted, so set it
-     * only if no log, snapshot or other member has a value that is affected. One start of each member with it is enough.
+     * Allows a start that was refused because of an incompatible schema change in {@link Codec#records}. <b>This only
+     * turns off the check, and converts no data.</b> Use it only if no log, snapshot or other member contains an
+     * affected value. Each member needs this setting for one start.
      *
-     * @param shapeId the id of the new types, as the error names it; it allows no other types
+     * @param shapeId the ID of the new schema, as given in the error message; no other schema is accepted
      */
     public RaftBuilder<C, R, S> acceptCodecShape(String shapeId) {
         settings.require(
@@ -652,15 +736,15 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** Prints commands in log lines of level debug; without it only their size is printed. */
+    /** Sets the formatter that prints commands in debug logs. By default, only the size of a command is logged. */
     public RaftBuilder<C, R, S> formatter(EntryFormatter<C> value) {
         settings.formatter = Objects.requireNonNull(value, "formatter");
         return this;
     }
 
     /**
-     * Prints the state on one line, in log lines of level debug, when a snapshot of it is taken or restored. Called on the
-     * applier's thread, so it must be quick; without it no part of the state is printed.
+     * Sets a function that describes the state in one line, for the debug log when a snapshot is taken or restored. The
+     * function runs on the thread that applies commands, so it must be fast. By default, the state is not logged.
      */
     public RaftBuilder<C, R, S> snapshotFormatter(Function<? super S, String> value) {
         settings.snapshotFormatter = Objects.requireNonNull(value, "snapshotFormatter");
@@ -668,42 +752,63 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Hears what the log and the snapshots do on the disk, for metrics; on their threads, so it must return at once. If it
-     * throws, the member logs the first failure and continues.
+     * Sets an observer for the disk operations of the log and snapshots, for example to record metrics. The observer
+     * runs on the storage threads, so it must return immediately. If it throws, the member logs the first failure and
+     * continues.
      */
     public RaftBuilder<C, R, S> storageObserver(StorageObserver value) {
         settings.storageObserver = new GuardedObserver(Objects.requireNonNull(value, "storageObserver"));
         return this;
     }
 
-    /** Hears of each command, query and read that is made through this member, for traces. By default nobody does. */
+    /**
+     * Sets an observer that is notified of each command, query and read made through this member, for example for
+     * tracing. By default there is none.
+     */
     public RaftBuilder<C, R, S> requestObserver(RequestObserver value) {
         settings.requestObserver = new GuardedRequestObserver(value);
         return this;
     }
 
-    /** That observer, for a library such as the store, which reports several requests as one. */
+    /**
+     * Returns the configured request observer, if any, so that a module such as the store can report several requests
+     * as one operation. For Coracle's own modules; applications do not need this method.
+     */
     public Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(settings.requestObserver);
     }
 
-    /** Encrypts everything between the members; by default nothing is. With client certificates asked for, both ways. */
+    /**
+     * Enables TLS for all traffic between members, using gRPC credentials. If the server credentials require client
+     * certificates, authentication is mutual. By default, traffic is not encrypted.
+     *
+     * @param server the credentials for incoming connections
+     * @param channel the credentials for outgoing connections
+     */
     public RaftBuilder<C, R, S> tls(ServerCredentials server, ChannelCredentials channel) {
         settings.serverCredentials = Objects.requireNonNull(server, "server");
         settings.channelCredentials = Objects.requireNonNull(channel, "channel");
         return this;
     }
 
-    /** Encrypts everything between the members, each of which proves by a certificate who it is. By default nothing is. */
+    /**
+     * Enables mutual TLS for all traffic between members, using the given certificate files. By default, traffic is not
+     * encrypted.
+     */
     public RaftBuilder<C, R, S> tls(TlsFiles files) {
         return tls(files.server(), files.channel());
     }
 
     /**
-     * Whether others may do with {@link #tls} only what their certificates say. A URI among a certificate's alternative names
-     * gives the role: {@code coracle:client} for commands and queries, {@code coracle:administrator} for these and the care of
-     * the cluster, {@code coracle:member} for all. A member's certificate also has the host of the member's address among its
-     * names, or the member's id, as {@code coracle:member/3}. By default, each certificate that is accepted may do all.
+     * Sets whether {@link #tls} peers are authorized by the role in their certificate. By default, any trusted
+     * certificate has full access. The role is a URI among the certificate's subject alternative names:
+     *
+     * <ul>
+     *   <li>{@code coracle:client} allows commands and queries;
+     *   <li>{@code coracle:administrator} also allows cluster administration;
+     *   <li>{@code coracle:member} allows everything. The certificate must also name the host of the member's address,
+     *       or give the member's ID as in {@code coracle:member/3}.
+     * </ul>
      */
     public RaftBuilder<C, R, S> certificateRoles(boolean value) {
         settings.certificateRoles = value;
@@ -711,35 +816,47 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Starts the member. Returns when it has restored its newest snapshot and takes requests; there need not be a leader
-     * yet. With {@link #join} that is when the cluster has taken it in, for which there are six times {@link
-     * #requestTimeout}. With {@link #members} each of the others is asked once before, and what is missing then is
-     * waited for afterwards: requests fail for want of a leader until enough of the others are there. With {@link
-     * #founders} an empty directory first waits until it can found or join a cluster, however long that takes.
+     * Starts the member, and blocks until it has restored its latest snapshot and accepts requests. The cluster may not
+     * have a leader yet. Further waiting depends on the start mode:
      *
-     * @throws IllegalArgumentException if a value breaks a rule, naming the field, the value and the rule
-     * @throws StartException if the member may not or cannot start
-     * @throws StorageException if the disk fails, or what is on it is damaged
+     * <ul>
+     *   <li>With {@link #join}, this method waits up to six times {@link #requestTimeout} for the cluster to admit the
+     *       member.
+     *   <li>With {@link #members}, it contacts each other member once. Requests fail for lack of a leader until enough
+     *       members are running.
+     *   <li>With {@link #founders} and an empty data directory, it waits indefinitely until it can bootstrap or join a
+     *       cluster.
+     * </ul>
+     *
+     * @return the running member
+     * @throws IllegalArgumentException if a setting is invalid; the message names the setting, its value and the
+     *     constraint
+     * @throws StartException if the member cannot start or is not allowed to
+     * @throws StorageException if disk I/O fails or the stored data is damaged
      */
     public Raft<C, R, S> start() throws StartException, StorageException {
         return start(World.real());
     }
 
     /**
-     * Starts the member in a world of somebody else's making, a simulated one for example; otherwise as {@link #start()}.
+     * Starts the member like {@link #start()}, but in the given runtime environment, such as a simulation.
      *
-     * @throws IllegalArgumentException if a value breaks a rule, naming the field, the value and the rule
-     * @throws StartException if the member may not or cannot start
-     * @throws StorageException if the disk fails, or what is on it is damaged
+     * @throws IllegalArgumentException if a setting is invalid; the message names the setting, its value and the
+     *     constraint
+     * @throws StartException if the member cannot start or is not allowed to
+     * @throws StorageException if disk I/O fails or the stored data is damaged
      */
     public Raft<C, R, S> start(World world) throws StartException, StorageException {
         return start(world, settings.machine);
     }
 
     /**
-     * The same with an observer between the node and the state machine: commands, snapshots and restores go to {@code
-     * observer}, which passes them on. Queries see the state machine itself. The observer of a {@link DiskStateMachine} must
-     * be one too, or open and close the machine itself.
+     * Starts the member in the given runtime environment, with a wrapper around its state machine, as a test harness
+     * needs. Commands, snapshots and restores go to the wrapper, which must delegate them. Queries access the state
+     * machine directly.
+     *
+     * @param observer the wrapper. If it wraps a {@link DiskStateMachine}, it must either be one too, or open and close
+     *     the state machine itself
      */
     public Raft<C, R, S> start(World world, StateMachine<C, R> observer) throws StartException, StorageException {
         Settings<C, R, S> checked = settings.copy();
@@ -747,18 +864,18 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         checked.check();
         UnusedSettings.log(UnusedSettings.ofMember(checked));
         if (checked.isOnDisk() || checked.hasEffects()) {
-            // It must not adopt the dialect of a cluster that it joins.
+            // These features need the native dialect, so the member must not adopt another one when it joins a cluster.
             checked.dialect = Dialect.NATIVE;
         }
         return running(ProcessEngine.start(checked, world).root(), world);
     }
 
-    /** Wraps a root group that has started, and keeps the process alive for it if its settings say so. */
+    /** Wraps a started root group, and keeps the JVM alive for it if daemon threads are disabled. */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> running(
             GroupEngine<C, R, S> root, World world) {
         Raft<C, R, S> started = new Raft<>(root, false);
         if (!root.settings().daemonThreads && world.threads() instanceof RealThreads) {
-            // One thread that is no daemon keeps the process; those that work need not be changed for it.
+            // One non-daemon thread is enough to keep the JVM alive, so the worker threads can remain daemons.
             world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
         }
         return started;

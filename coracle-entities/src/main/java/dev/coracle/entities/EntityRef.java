@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the entity's state
  */
 public interface EntityRef<S> {
-    /** The entity's key. */
+    /** Returns the key that identifies the entity. */
     String key();
 
     /**
