@@ -11,8 +11,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries what a member's {@link AgreementStore} knows through a backup. Each digest that the member has agreed with gets one byte in its
- * context, behind the time if that is there. An instance collects those of one log during its restore.
+ * Preserves the contents of a member's {@link AgreementStore} across a backup and restore. In the backup, each digest
+ * entry that matched the member's own effects is flagged with one byte in the entry's context, after the timestamp if
+ * there is one. During a restore, an instance of this class collects the flags of one log.
  */
 public final class AgreedDigests {
     private static final byte FLAG = 'A';
@@ -20,7 +21,7 @@ public final class AgreedDigests {
     private AgreementStore.Range range = AgreementStore.Range.EMPTY;
     private boolean hasSeenOther;
 
-    /** Returns an entry as a backup has it. */
+    /** Returns an entry in its backup form, which is flagged if it is a digest within the {@code agreed} range. */
     public static Entry flag(Entry entry, AgreementStore.Range agreed) {
         EffectEntry.Digest digest = digestIn(entry);
         if (digest == null || !agreed.covers(digest)) {
@@ -32,7 +33,7 @@ public final class AgreedDigests {
         return withContext(entry, flagged);
     }
 
-    /** Takes the next entry of a backup, and returns it as a log has it. */
+    /** Records and removes the flag of the next entry of a backup, and returns the entry in its log form. */
     public Entry take(Entry entry) {
         EffectEntry.Digest digest = digestIn(entry);
         if (digest == null) {
@@ -49,7 +50,10 @@ public final class AgreedDigests {
         return withContext(entry, place == 0 ? null : Arrays.copyOf(context, place));
     }
 
-    /** What the restored member begins with. It ends within its log, even if the backup's member had gone on. */
+    /**
+     * Returns the range of matching digests with which the restored member starts. The range ends within the restored
+     * log, even if the backed-up member had progressed further.
+     */
     public AgreementStore.Range range() {
         return range;
     }
@@ -62,7 +66,7 @@ public final class AgreedDigests {
         try {
             return EffectEntry.decode(data) instanceof EffectEntry.Digest digest ? digest : null;
         } catch (MalformedException e) {
-            // It is of a later level, or damaged. The backup's required version or its checksum tells that.
+            // The entry has a later format level or is corrupt. The backup's version check or checksum reports that.
             return null;
         }
     }

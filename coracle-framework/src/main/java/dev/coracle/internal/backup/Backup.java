@@ -25,19 +25,21 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * The backup format: magic, version, a length-prefixed {@link BackupHead}, the snapshot data, the length-prefixed
- * entries that follow the snapshot, and a CRC-32C of everything before it. The length-prefixed kind of the cluster and
- * another CRC-32C may follow; older versions do not read that far.
+ * Reads and writes the backup format of a single group. A backup consists of a magic number, a version, a
+ * length-prefixed {@link BackupHead}, the snapshot data, the length-prefixed entries that follow the snapshot, and a
+ * CRC-32C of all of that. The length-prefixed cluster kind and a second CRC-32C may follow. Older versions do not read
+ * that far.
  */
 public final class Backup {
-    /** "CoraBack" */
+    /** The magic number that starts a backup, which is "CoraBack" in ASCII. */
     static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
 
     private static final int VERSION = 1;
 
     /**
-     * Announces the kind, in the first byte of the header: the top of a time that no version uses. Without it, reading an
-     * older backup would take bytes from the stream that belong to the application, or wait for them.
+     * Marks a backup that ends with the cluster kind. The marker replaces the header's first byte, which is the
+     * timestamp's high byte and otherwise always 0. Without it, looking for the kind in an older backup would consume,
+     * or wait for, bytes that do not belong to the backup.
      */
     private static final byte KIND_FOLLOWS = 0x40;
 
@@ -47,12 +49,18 @@ public final class Backup {
     public interface EntrySink {
         void accept(Entry entry) throws IOException, StorageException;
 
-        /** Gives the entries at some indexes the {@link SkipFlag} on their way here. */
+        /**
+         * Returns a sink that adds the {@link SkipFlag} to the entries at the given indexes, and passes all entries to
+         * this sink.
+         */
         default EntrySink skipping(List<Long> indexes) {
             return entry -> accept(indexes.contains(entry.index()) ? SkipFlag.addTo(entry) : entry);
         }
 
-        /** Flags the {@link AgreedDigests} on their way here. */
+        /**
+         * Returns a sink that flags the digests in the given range (see {@link AgreedDigests}), and passes all entries
+         * to this sink.
+         */
         default EntrySink agreeing(AgreementStore.Range agreed) {
             return entry -> accept(AgreedDigests.flag(entry, agreed));
         }
@@ -63,7 +71,7 @@ public final class Backup {
         void forEach(EntrySink sink) throws IOException, StorageException;
     }
 
-    /** Writes a backup. The stream stays open. */
+    /** Writes a backup to {@code target}, and leaves that stream open. */
     public static void write(BackupHead head, InputStream data, EntrySource entries, OutputStream target)
             throws IOException, StorageException {
         CheckedOutputStream checked = new CheckedOutputStream(target, new CRC32C());
@@ -86,7 +94,7 @@ public final class Backup {
         out.flush();
     }
 
-    /** The backup of a group that has applied nothing. */
+    /** Returns the backup of an empty group, which has no snapshot and no entries. */
     public static InputStream ofNothing() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try {
@@ -130,7 +138,7 @@ public final class Backup {
         private final boolean kindFollows;
         private BackupHead head;
 
-        /** Reads the header. */
+        /** Creates a reader, and reads the backup's header. */
         public Reader(InputStream source) throws IOException {
             checked = new CheckedInputStream(source, new CRC32C());
             in = new DataInputStream(checked);
@@ -154,12 +162,12 @@ public final class Backup {
             }
         }
 
-        /** The header. It has the kind only after {@link #readEntries}. */
+        /** Returns the header. Its cluster kind is filled in only after {@link #readEntries}. */
         public BackupHead head() {
             return head;
         }
 
-        /** The snapshot data. Must be read to the end before {@link #readEntries} is called. */
+        /** Returns the snapshot data, which must be read to the end before {@link #readEntries} is called. */
         public InputStream data() {
             return new InputStream() {
                 private long remaining = head.dataBytes();
@@ -185,7 +193,10 @@ public final class Backup {
             };
         }
 
-        /** Reads the entries and verifies the checksum. Nothing read is valid until this returns normally. */
+        /**
+         * Reads the entries and verifies the checksum. No data from the backup may be trusted until this method returns
+         * normally.
+         */
         public void readEntries(EntrySink sink) throws IOException, StorageException {
             long term = head.snapshot().term();
             for (long index = head.snapshot().index() + 1; index <= head.lastIndex(); index++) {

@@ -11,13 +11,14 @@ import dev.coracle.raft.SnapshotMetadata;
 /**
  * The header of a {@link Backup}.
  *
- * @param timeMillis the creation time, since the Unix epoch
- * @param id the member that wrote the backup
- * @param incarnation identifies that member's data directory
+ * @param timeMillis the creation time, in milliseconds since the Unix epoch
+ * @param id the ID of the member that wrote the backup
+ * @param incarnation the ID of that member's data directory
  * @param address that member's address
  * @param dataBytes the size of the snapshot data
  * @param lastIndex the index of the last entry in the backup
- * @param kind what the cluster runs. It is not encoded with the rest, since older versions refuse a longer header
+ * @param kind the kind of application that the cluster runs; stored separately, because older versions refuse a longer
+ *     header
  */
 public record BackupHead(
         long timeMillis,

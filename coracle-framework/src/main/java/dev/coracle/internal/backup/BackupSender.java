@@ -19,20 +19,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends backups to clients: first a {@link BackupHead}, then the data, one piece per request. A session expires after a
- * minute without a request. Reading a large snapshot takes seconds, so backups have their own worker.
+ * Serves backups to clients: first a {@link BackupHead}, then the snapshot data, one chunk per request. A download
+ * session expires after a minute without a request. Backups use their own worker thread, because reading a large
+ * snapshot takes seconds.
  */
 public final class BackupSender implements AutoCloseable {
     /** The session number in a client's first request, which starts a backup. */
     public static final long BEGIN = 0;
 
-    /** The size of every piece but the last, in all versions. */
+    /** The size of every chunk except the last. All versions use this size. */
     public static final int PIECE_BYTES = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** More than one, so that an abandoned backup does not block the next. */
+    /**
+     * The maximum number of concurrent downloads. More than one is allowed, so that an abandoned download does not
+     * block the next.
+     */
     private static final int MAX_SESSIONS = 4;
 
     private record Session(SnapshotStore.Source source, InputStream data, long lastUsedNanos) {}
@@ -41,15 +45,22 @@ public final class BackupSender implements AutoCloseable {
     private final Clock clock;
     private final World.Worker worker;
 
-    /** Whoever removes a session closes it or puts it back. */
+    /** The open downloads, by session number. The thread that removes a session must close it or put it back. */
     private final ConcurrentSkipListMap<Long, Session> sessions = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
 
-    /** Guarded by this. Derived from the clock, so that numbers are not reused after a restart. */
+    /**
+     * The last session number. It is derived from the clock, so that numbers are not reused after a restart. Guarded by
+     * {@code this}.
+     */
     private long lastNumber = Long.MIN_VALUE;
 
-    /** @param worker the worker of {@code backups} */
+    /**
+     * Creates a sender for one member.
+     *
+     * @param worker the worker thread that {@code backups} uses too
+     */
     public BackupSender(BackupSource backups, Clock clock, World.Worker worker) {
         this.backups = backups;
         this.clock = clock;
@@ -61,7 +72,10 @@ public final class BackupSender implements AutoCloseable {
         handle(backups, in, responder);
     }
 
-    /** The same for any group of a host. A backup without a source, whose replica does not run, gets an empty answer. */
+    /**
+     * Handles a request for a backup of the given hosted group. If {@code source} is null because the replica is not
+     * running, a request to start a backup gets an empty response.
+     */
     public void handle(@Nullable BackupSource source, ByteReader in, Responder responder) throws MalformedException {
         long number = in.int64("session");
         long leftNanos = in.int64("leftNanos");
@@ -129,7 +143,7 @@ public final class BackupSender implements AutoCloseable {
         });
     }
 
-    /** Ends the sessions. The source is closed by its group, before this. */
+    /** Closes all download sessions. The backup source is not closed here, because its group closes it first. */
     @Override
     public void close() {
         closed = true;

@@ -19,7 +19,10 @@ import java.util.function.Supplier;
 public final class BackupSource implements AutoCloseable {
     public static final String NO_BACKUPS = "a cluster of raft-rs's dialect has no backups";
 
-    /** Opening is retried, because a newer snapshot can purge the one that was just taken. */
+    /**
+     * The maximum number of attempts to take and open a snapshot. Opening can fail because a newer snapshot has purged
+     * the one that was just taken.
+     */
     private static final int MAX_TRIES = 5;
 
     /** Opens a snapshot of this member. */
@@ -27,7 +30,7 @@ public final class BackupSource implements AutoCloseable {
         SnapshotStore.Source open(SnapshotMetadata snapshot) throws StorageException;
     }
 
-    /** The content of a backup. The receiver closes the source. */
+    /** The header and the open snapshot of a backup. The recipient must close the source. */
     public record Opened(BackupHead head, SnapshotStore.Source source) {}
 
     private final SnapshotTaker snapshots;
@@ -37,7 +40,10 @@ public final class BackupSource implements AutoCloseable {
     private final Clock clock;
     private final World.Worker worker;
 
-    /** Queued outside the worker, which drops its tasks when closed: each of these owes a caller a reply. */
+    /**
+     * The tasks that open snapshots. They are queued here because each must respond to its caller, and a closed worker
+     * discards its own queue.
+     */
     private final Queue<Runnable> pendingOpens = new ConcurrentLinkedQueue<>();
 
     private volatile boolean closed;
@@ -58,7 +64,7 @@ public final class BackupSource implements AutoCloseable {
     }
 
     /**
-     * Starts a backup. Exactly one of the two callbacks is called; success is reported on the worker.
+     * Starts a backup. Exactly one of the two callbacks is called, and success is reported on the worker thread.
      *
      * @param unreadable called if no snapshot can be opened
      */

@@ -6,15 +6,22 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import java.util.Arrays;
 
 /**
- * The reply to {@code CallKind.CATALOGUE}. Without the flag it is the catalogue alone, which clients of all releases read.
+ * The response to {@code CallKind.CATALOGUE}. If {@code needsCut} is false, the encoding is just the catalogue, which
+ * clients of all releases can read.
  *
- * @param needsCut whether a backup must be a {@link ConsistentBackup}, since the groups have effects, or come and go
+ * @param needsCut whether a backup must be a {@link ConsistentBackup}, because the groups have effects or may be
+ *     created and deleted
  */
 public record CatalogueReply(CatalogueState catalogue, boolean needsCut) {
-    /** Precedes the catalogue. No catalogue has this version. */
+    /**
+     * The byte that precedes the catalogue if {@code needsCut} is true. It cannot be confused with a catalogue's
+     * version byte.
+     */
     private static final byte NEEDS_CUT = (byte) 0x80;
 
-    /** Older clients send only the time. */
+    /**
+     * Encodes a request for the catalogue. The request has a flag after the timeout, which older clients do not send.
+     */
     public static byte[] request(long leftNanos) {
         return new ByteWriter().int64(leftNanos).bool(true).toByteArray();
     }

@@ -9,11 +9,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Delays a host's changes of the catalogue while backups set their marks, so that those find a moment without one. No backup relies on
- * it: each compares the catalogue afterwards. Thread-safe.
+ * Delays a host's catalogue changes while backups set their barriers (marks), so that a backup finds a period without
+ * changes. Correctness does not depend on this delay, because each backup compares the catalogue afterwards.
+ * Thread-safe.
  */
 public final class ChangeHold {
-    /** Ends the hold of a backup whose client has gone. */
+    /** The time after which a backup's hold expires unless it is renewed, in case the backup's client has gone away. */
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private static final int MAX_WAITING = 1024;
@@ -21,10 +22,10 @@ public final class ChangeHold {
     private final Timing timing;
     private final World.Worker worker;
 
-    /** When each backup has last asked, by its number. */
+    /** The time at which each backup last renewed its hold, by backup number. */
     private final Map<Long, Long> holders = new ConcurrentHashMap<>();
 
-    /** Confined to the worker. */
+    /** The delayed changes. Accessed only by the worker thread. */
     private final List<Runnable> waiting = new ArrayList<>();
 
     public ChangeHold(Timing timing, World.Worker worker) {
@@ -60,7 +61,10 @@ public final class ChangeHold {
         return !holders.isEmpty();
     }
 
-    /** Runs a change on the worker when no backup holds it, or after a third of the time that its request has left. */
+    /**
+     * Runs a change on the worker thread once no backup holds changes back, or at the latest after a third of the
+     * request's remaining time.
+     */
     public void delay(long deadlineNanos, Runnable change) {
         worker.execute(() -> {
             waiting.add(change);
@@ -78,7 +82,10 @@ public final class ChangeHold {
         });
     }
 
-    /** All go together. One at a time, a steady flow of changes would only be late, and never pause. */
+    /**
+     * Runs all delayed changes together. If each ran after its own delay, a steady stream of changes would merely be
+     * shifted in time and never pause.
+     */
     private void runAll() {
         List<Runnable> changes = List.copyOf(waiting);
         waiting.clear();

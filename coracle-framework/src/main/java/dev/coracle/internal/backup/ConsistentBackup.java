@@ -15,30 +15,42 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Writes a backup of groups while they send each other messages, and are created, deleted and moved. It has no message that was received
- * but not sent, and none that was acknowledged but not received. Blocks the calling thread, and is used once.
+ * Writes a consistent backup of hosted groups while they exchange messages, and are created, deleted and moved. The
+ * backup contains no message that was received but not sent, and none that was acknowledged but not received. Blocks
+ * the calling thread, and can be used only once.
  *
  * <ol>
- *   <li>Each group takes a snapshot, and keeps the log behind it. Further rounds do that for the groups that are new or have lost their part.
- *   <li>Each group is brought to a mark that none had when the catalogue was read. Messages and acknowledgements bring it there
- *       earlier if their sender has it. A {@link ChangeHold} is in force meanwhile.
- *   <li>If the catalogue still has the same groups, a group's part is its snapshot, and its entries before that mark. Otherwise another
- *       round follows, with the snapshots that there are.
+ *   <li>Each group takes a snapshot, and retains the log entries after it. Further rounds repeat this for groups that
+ *       are new, or whose snapshot has become unavailable.
+ *   <li>Each group is advanced to a barrier number (a mark) that no group had reached when the catalogue was read. A
+ *       group advances earlier if it receives a message or an acknowledgment from a group that has passed the barrier.
+ *       A {@link ChangeHold} delays catalogue changes during this step.
+ *   <li>If the catalogue still lists the same groups, each group's part of the backup is its snapshot and its entries
+ *       before the barrier. Otherwise another round follows, which reuses the existing snapshots.
  * </ol>
  */
 public final class ConsistentBackup {
     private static final int MAX_ROUNDS = 100;
     private static final int SNAPSHOTS_AT_ONCE = 8;
 
-    /** Doubles with each round in which the same group does not run. */
+    /**
+     * The initial backoff when a group is not running. It doubles with each round in which the same group is not
+     * running.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** A group that has changed during the backup is probably starting, and gets more. */
+    /**
+     * The maximum number of backoffs for a group that is not running. A group that has changed during the backup is
+     * probably starting, and gets the higher limit below.
+     */
     private static final int MAX_PAUSES = 7;
 
     private static final int MAX_PAUSES_IF_CHANGED = 11;
 
-    /** Keeps a mark above those that other backups chose before a deletion, also where a host cannot tell its current one. */
+    /**
+     * The minimum barrier number for each deleted group. This keeps a new barrier above those that other backups chose
+     * before a deletion, even if a host cannot report its current barrier.
+     */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
     private final CutHosts hosts;
@@ -50,8 +62,10 @@ public final class ConsistentBackup {
     private boolean holding;
 
     /**
-     * @param catalogue just read
-     * @param number tells this backup from others on the same hosts
+     * Prepares a backup.
+     *
+     * @param catalogue the catalogue, which must have just been read
+     * @param number distinguishes this backup from others on the same hosts
      */
     public ConsistentBackup(CutHosts hosts, CatalogueState catalogue, GroupSelection selection, long number) {
         this.hosts = hosts;
@@ -61,7 +75,7 @@ public final class ConsistentBackup {
         parts = new CutParts(hosts, number);
     }
 
-    /** Writes a {@link HostBackup}. The stream stays open. */
+    /** Writes the selected groups as a {@link HostBackup}, and leaves the stream open. */
     public void write(OutputStream out) throws IOException, StorageException {
         try (parts) {
             HostBackup head = cut();
@@ -73,14 +87,17 @@ public final class ConsistentBackup {
         }
     }
 
-    /** Writes the {@link Backup} of the only group. */
+    /** Writes the only selected group as a {@link Backup}. */
     public void writeGroup(OutputStream out) throws IOException, StorageException {
         try (parts) {
             parts.write(cut().groups().get(0), out);
         }
     }
 
-    /** The groups themselves know their senders and recipients, also those of which no host that answers has heard. */
+    /**
+     * Reports each group that exchanges messages with a backed-up group but is missing from the backup. The groups
+     * themselves are asked, because they also know partners that no responsive host has in its catalogue.
+     */
     private void nameMissing(List<String> groups, Consumer<String> doubts) throws IOException {
         Set<String> known = new HashSet<>(groups);
         for (String group : groups) {
@@ -112,7 +129,8 @@ public final class ConsistentBackup {
                 if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
                     return head;
                 }
-                // Changes go on for as long as the rounds gain on them.
+                // Start holding back catalogue changes once few groups are missing, or once the rounds no longer halve
+                // their number.
                 holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
                 lastMissing = missing.size();
                 renewHold();
@@ -143,11 +161,15 @@ public final class ConsistentBackup {
         }
     }
 
-    /** Returns whether each of the groups has its part now. */
+    /**
+     * Takes a snapshot of each of the given groups. Returns false, after a backoff, if a group is not running and
+     * another round is needed.
+     */
     private boolean maybeOpen(List<GroupRow> rows) throws IOException {
         for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
             if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
-                // A deletion must not cost the later groups their turn, or a long round would never end.
+                // Check the failure against the catalogue and continue. If each deleted group aborted the round, a long
+                // round would never finish.
                 parts.requireExplained(hosts.readCatalogue());
             }
             renewHold();
@@ -166,7 +188,10 @@ public final class ConsistentBackup {
         return false;
     }
 
-    /** Returns whether the parts are of one moment now. Those without effects have met no other group. */
+    /**
+     * Sets a common barrier in all groups, and returns whether their parts are now consistent with each other. Groups
+     * without effects exchange no messages, and are always consistent.
+     */
     private boolean maybeMark() throws IOException {
         long deleted = catalogue.deleted();
         return (holding || !parts.haveEffects())

@@ -7,25 +7,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The hosts as one {@link ConsistentBackup} reaches them. Waiting for a future lets simulated time pass. */
+/**
+ * The interface through which a {@link ConsistentBackup} calls the hosts. In a simulation, waiting for the returned
+ * futures advances simulated time.
+ */
 public interface CutHosts {
-    /** Reads linearizably, unless there are {@link #doubts}. */
+    /** Reads the catalogue. The read is linearizable unless {@link #doubts} returns non-null. */
     CatalogueState readCatalogue() throws IOException;
 
-    /** Takes a sentence for each group that the backup lacks. Null while a majority of the hosts has confirmed each read. */
+    /**
+     * Returns a consumer for warnings about groups that the backup lacks, or null as long as a majority of the hosts
+     * has confirmed every read of the catalogue.
+     */
     default @Nullable Consumer<String> doubts() {
         return null;
     }
 
-    /** The ids of the hosts as of the last read, the preferred source first. */
+    /** Returns the IDs of the hosts as of the last read of the catalogue, with the preferred source first. */
     List<Long> ids();
 
-    /** The reply is empty if the host does not know the step, or has not answered when the backup first met it. */
+    /**
+     * Sends one step of the backup to a host. The response is empty if the host does not support the step, or did not
+     * respond when the backup first contacted it.
+     */
     CompletableFuture<byte[]> call(long host, CutRequest request);
 
     CompletableFuture<?> pause(long nanos);
 
-    /** Null until a request has reached a host of a release without effects. The groups that only such hosts run need no mark. */
+    /**
+     * Returns a writer for groups on hosts of a release without effects, or null if no such host has been seen. Groups
+     * that run only on such hosts need no barrier.
+     */
     default HostBackup.@Nullable GroupWriter older() {
         return null;
     }

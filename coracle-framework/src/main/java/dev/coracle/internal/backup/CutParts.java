@@ -23,11 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of one {@link ConsistentBackup} that are open on the hosts. A part that fails is forgotten, and can be opened again. */
+/**
+ * Tracks the parts of one {@link ConsistentBackup}, where a part is one group's snapshot and log, held open on a host.
+ * A part that fails is dropped, and can be opened again.
+ */
 final class CutParts implements AutoCloseable {
     private static final int MAX_FAILURES = 3;
 
-    /** Well below a client's limit of open requests. */
+    /** The maximum number of concurrent requests, which is well below a client's limit on pending requests. */
     private static final int REQUESTS_AT_ONCE = 256;
 
     private record Part(GroupRow row, long host, boolean begun, long mark, BackupHead head) {}
@@ -60,7 +63,10 @@ final class CutParts implements AutoCloseable {
     private final Set<Long> used = new LinkedHashSet<>();
     private final Map<Source, Integer> failures = new HashMap<>();
 
-    /** Each ends the backup, unless the catalogue shows that its replica was moved, replaced or deleted. */
+    /**
+     * Failures that have not been checked against the catalogue yet. Each fails the backup, unless the catalogue shows
+     * that its replica was moved, replaced or deleted.
+     */
     private final Map<Source, IOException> unexplained = new LinkedHashMap<>();
 
     CutParts(CutHosts hosts, long number) {
@@ -80,7 +86,10 @@ final class CutParts implements AutoCloseable {
         return parts.values().stream().mapToLong(Part::mark).max().orElse(0);
     }
 
-    /** Forgets the parts whose replicas are gone, and throws a failure that has no such reason. */
+    /**
+     * Drops the parts whose replicas are no longer in the catalogue. Throws any earlier failure that the catalogue's
+     * changes do not explain.
+     */
     void follow(CatalogueState catalogue) throws IOException {
         requireExplained(catalogue);
         parts.values().removeIf(part -> Source.of(part.row, part.host).in(catalogue) == null);
@@ -97,8 +106,9 @@ final class CutParts implements AutoCloseable {
     }
 
     /**
-     * Takes the snapshots of some groups at once, and returns false if one has failed. Only a host that does not run a group is passed
-     * over: a snapshot may be what stops a replica.
+     * Takes snapshots of the given groups concurrently, and returns false if any has failed. Another host is tried only
+     * if a host does not run the group, and not after a failure, because taking the snapshot may be what crashed the
+     * replica.
      */
     boolean maybeOpen(List<GroupRow> rows) {
         for (boolean leaving : List.of(false, true)) {
@@ -125,7 +135,8 @@ final class CutParts implements AutoCloseable {
                 ByteReader in = new ByteReader(FetchedData.await(reply));
                 if (in.hasMore()) {
                     Part part = new Part(row, host, in.bool("begun"), in.int64("mark"), BackupHead.decode(in.rest()));
-                    // The host's catalogue may be behind or ahead.
+                    // Accept the part only from the expected replica. The host's catalogue may be older or newer than
+                    // the one used here.
                     if (part.head.id() == source.memberId) {
                         parts.put(row.name(), part);
                     }
@@ -136,7 +147,10 @@ final class CutParts implements AutoCloseable {
         });
     }
 
-    /** Learns the current marks; see {@link CutRequest.Step#PROBE}. Returns whether all parts are still there. */
+    /**
+     * Fetches each group's current barrier number, and returns whether all parts are still available. See
+     * {@link CutRequest.Step#PROBE}.
+     */
     boolean maybeProbe(long deleted) {
         return maybeUpdate(
                 part -> true,
@@ -147,7 +161,10 @@ final class CutParts implements AutoCloseable {
                         : part);
     }
 
-    /** Ends each part before a mark. A group whose effects have not begun confirms afterwards that they still have not. */
+    /**
+     * Ends each part just before the given barrier, and returns whether all parts are still available. A group that had
+     * no effects yet confirms afterwards that it still has none.
+     */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->
                 new Part(part.row, part.host, part.begun, mark, part.head.endingAt(in.int64("lastIndex")));
@@ -180,7 +197,10 @@ final class CutParts implements AutoCloseable {
         }
     }
 
-    /** The groups and sets with which a group exchanges messages; null if its host does not tell. */
+    /**
+     * Returns the groups and shard sets with which a group exchanges messages, or null if the group's host is too old
+     * to report them.
+     */
     @Nullable
     List<String> partnersOf(String group) throws IOException {
         Part part = parts.get(group);
@@ -256,14 +276,17 @@ final class CutParts implements AutoCloseable {
                 cause);
     }
 
-    /** Waits for the hosts, and passes over their failures: what a host holds for a backup expires by itself. */
+    /**
+     * Sends a step to the given hosts and waits for them. Failures are ignored, because everything that a host holds
+     * for a backup expires automatically.
+     */
     void tell(Collection<Long> receivers, CutRequest.Step step) {
         for (CompletableFuture<byte[]> reply :
                 receivers.stream().map(host -> send(host, step, "", 0)).toList()) {
             try {
                 FetchedData.await(reply);
             } catch (IOException e) {
-                // A part on that host fails by itself.
+                // Ignore the error. Any part on that host fails when it is next used.
             }
         }
     }

@@ -6,33 +6,45 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.stream.Stream;
 
 /**
- * One step of a {@link ConsistentBackup}, for a host.
+ * A request for a host to perform one step of a {@link ConsistentBackup}.
  *
- * @param backup chosen by the client; the same in all steps
- * @param group empty for the steps that concern all groups
- * @param mark for {@link Step#MARK}. For {@link Step#OPEN} it is the id of the group, or 0 for whichever has the name. For {@link
- *     Step#PROBE} it is the number of deleted groups; otherwise 0
+ * @param backup the backup's number, which the client chooses and uses in all steps
+ * @param group the group's name, or empty for steps that concern all groups
+ * @param mark the step's argument: the barrier number for {@link Step#MARK}, the group's ID (0 for any) for
+ *     {@link Step#OPEN}, the number of deleted groups for {@link Step#PROBE}, and otherwise 0
  */
 public record CutRequest(Step step, long backup, String group, long mark) {
-    /** Their names travel. */
+    /** The steps of a consistent backup. The names of the constants are part of the wire format. */
     public enum Step {
-        /** Opens a new snapshot. The reply is empty if the replica does not run; otherwise: has begun, mark, {@link BackupHead}. */
+        /**
+         * Takes and opens a new snapshot. The response says whether the group has started to use effects, followed by
+         * its barrier number and a {@link BackupHead}. It is empty if the replica is not running.
+         */
         OPEN,
-        /** The reply is the index of the part's last entry. With the mark 0, it confirms that effects have not begun. */
+        /**
+         * Ends the group's part before a barrier, and returns the index of the part's last entry. With the barrier
+         * number 0, the step instead confirms that the group has not started to use effects.
+         */
         MARK,
-        /** The reply is the next piece of the snapshot; a short one is the last. */
+        /** Returns the next chunk of the snapshot. A short chunk is the last. */
         DATA,
-        /** The reply has the next entries, each with its length. An empty one is the last, and releases the group. */
+        /**
+         * Returns the next entries, each prefixed by its length. An empty response is the last, and releases the
+         * group's part.
+         */
         ENTRIES,
         /** Keeps the backup from expiring. */
         RENEW,
         CLOSE,
-        /** Begins or renews a {@link ChangeHold}. Release 4d560711 lacks this step and the following. */
+        /** Starts or renews a {@link ChangeHold}. Release 4d560711 supports neither this step nor those after it. */
         HOLD,
         RESUME,
-        /** Lets the group take back its messages to deleted groups. The reply is current: has begun, mark. */
+        /**
+         * Waits for the group to take back its messages to deleted groups. Then returns whether the group has started
+         * to use effects, and its current barrier number.
+         */
         PROBE,
-        /** The reply lists the groups and sets with which the group exchanges messages. */
+        /** Returns the groups and shard sets with which the group exchanges messages. */
         PARTNERS
     }
 

@@ -32,26 +32,34 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Holds and sends a host's parts of {@link ConsistentBackup}s. A backup expires after a minute without a request. Thread-safe. */
+/**
+ * The host side of a {@link ConsistentBackup}: holds each group's snapshot and log entries open, and sends them on
+ * request. A backup expires after a minute without a request. Thread-safe.
+ */
 public final class CutSender implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long SNAPSHOT_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final int MAX_BACKUPS = 4;
 
-    /** One group of one backup. The fields that change are confined to the worker. */
+    /**
+     * One group's snapshot and log range within one backup. The mutable fields are accessed only by the worker thread.
+     */
     private static final class Part {
         final CutSource source;
         final LogHolds.Hold hold;
         final BackupSource.Opened snapshot;
         final InputStream data;
 
-        /** The entries to send are those from the first up to and including the last, and then one that requires the hosts' version. */
+        /**
+         * The index of the next entry to send. Entries are sent up to and including {@code last}, followed by one
+         * synthetic entry that records the version that the hosts require.
+         */
         long first;
 
         long last;
 
-        /** That of the entry before the first. */
+        /** The term of the entry before {@code first}. */
         long term;
 
         Part(CutSource source, LogHolds.Hold hold, BackupSource.Opened snapshot) {
@@ -67,10 +75,10 @@ public final class CutSender implements AutoCloseable {
     }
 
     private static final class Cut {
-        /** Whoever removes a part releases it. */
+        /** The backup's parts, by group name. The thread that removes a part must release it. */
         final Map<String, Part> parts = new ConcurrentSkipListMap<>();
 
-        /** The snapshots that are being taken. The backup is not idle meanwhile. */
+        /** The number of snapshots in progress. The backup does not expire while there are any. */
         final AtomicInteger opening = new AtomicInteger();
 
         volatile long usedNanos;
@@ -84,14 +92,20 @@ public final class CutSender implements AutoCloseable {
     private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
 
-    /** Kept outside the worker, which drops its tasks when it is closed. Whoever removes one answers it. */
+    /**
+     * The requests that await a response. They are tracked here because a closed worker discards its tasks. The thread
+     * that removes a request must respond to it.
+     */
     private final Map<Long, Reply<byte[]>> unanswered = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
 
     /**
-     * @param sources takes the name and the id of a group, and gives null if its replica does not run
-     * @param worker may wait for the disk
+     * Creates the sender for one host.
+     *
+     * @param sources returns a replica's backup source, given the group's name and ID, or null if the replica is not
+     *     running
+     * @param worker a worker thread that may block on disk I/O
      */
     public CutSender(
             BiFunction<String, Long, @Nullable CutSource> sources,
@@ -104,12 +118,14 @@ public final class CutSender implements AutoCloseable {
         this.worker = worker;
     }
 
-    /** A number for a backup that this host takes itself. Clients choose theirs at random. */
+    /**
+     * Returns a new number for a backup that this host takes itself. Clients choose their numbers at random instead.
+     */
     public long newNumber() {
         return numbers.incrementAndGet();
     }
 
-    /** Replies once, also if the host stops. */
+    /** Performs one step of a backup. Completes {@code caller} exactly once, even if the host stops. */
     public void handle(CutRequest request, Reply<byte[]> caller) {
         long number = newNumber();
         unanswered.put(number, caller);
@@ -232,7 +248,7 @@ public final class CutSender implements AutoCloseable {
             if (cut.ended || closed) {
                 release(cut, group);
             }
-            // Both are read after the snapshot, so they are at least what it has.
+            // Read the effects' state after taking the snapshot, so that it is at least as recent as the snapshot.
             reply.done(markOf(source)
                     .rest(snapshot.head()
                             .endingAt(snapshot.head().lastIndex() + 1)
@@ -252,7 +268,10 @@ public final class CutSender implements AutoCloseable {
                 .int64(source.effects().mark());
     }
 
-    /** A restored group would leave its messages to a deleted group to the operator. After the deadline, that is better than no backup. */
+    /**
+     * Responds once the group has taken back its messages to deleted groups, which an operator would otherwise have to
+     * handle after a restore. At the deadline it responds anyway, since such a backup is better than none.
+     */
     private void probe(CutSource source, long deleted, long deadlineNanos, Reply<byte[]> reply) {
         if (source.addresses().hasSwept(deleted)
                 || source.node().hasStopped()

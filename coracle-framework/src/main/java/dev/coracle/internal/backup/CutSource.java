@@ -20,10 +20,12 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * One replica as a part of a {@link ConsistentBackup}: a snapshot, and the entries from there up to a mark. Thread-safe.
+ * The components of one replica that a {@link ConsistentBackup} needs in order to read a snapshot and the following
+ * entries up to a barrier. Thread-safe.
  *
- * @param required the version that the hosts require, which the group's own entries may not record
- * @param releaseFiles called once. Until then the replica's files stay, even if it is moved away or deleted
+ * @param required supplies the version that the hosts require, which the group's own log may not record
+ * @param releaseFiles must be called once; until then the replica's files are kept, even if the replica is moved or
+ *     deleted
  */
 public record CutSource(
         BackupSource snapshots,
@@ -37,12 +39,17 @@ public record CutSource(
         AddressBook addresses,
         Supplier<Version> required,
         Runnable releaseFiles) {
-    /** Reads applied entries from the range [low, high). Returns none if they are gone. */
+    /**
+     * Reads applied entries in the range [low, high). Returns an empty list if the entries are no longer in the log.
+     */
     public interface Log {
         List<Entry> read(long low, long high, long maxBytes) throws StorageException;
     }
 
-    /** Makes the group reach a mark, unless its effects have not begun. Succeeds when this replica has applied that. */
+    /**
+     * Advances the group to a backup barrier, unless the group has not started to use effects. Completes {@code reply}
+     * when this replica has applied the change.
+     */
     void mark(long mark, long deadlineNanos, Reply<Long> reply) {
         ControlTask task = new ControlTask(ControlTask.Action.MARK, "", new EffectId(0, mark, 0), control);
         new Attempt<>(route, task, deadlineNanos, Replies.onDone(reply, status -> catchUp(deadlineNanos, reply)))

@@ -7,9 +7,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** The data of a snapshot, which a backup fetches from a member one piece at a time. */
+/** An input stream over snapshot data that a backup downloads from a member one chunk at a time. */
 public final class FetchedData extends InputStream {
-    /** Fetches the next piece. All but the last have {@link BackupSender#PIECE_BYTES}. */
+    /** Fetches the next chunk. Every chunk except the last has {@link BackupSender#PIECE_BYTES} bytes. */
     public interface Pieces {
         byte[] next() throws IOException;
     }
@@ -25,7 +25,10 @@ public final class FetchedData extends InputStream {
         remainingBytes = sizeBytes;
     }
 
-    /** Waits for a promise, which lets simulated time pass. */
+    /**
+     * Waits for a future, and converts its failure to an {@code IOException}. In a simulation, the wait advances
+     * simulated time.
+     */
     public static <T> T await(CompletableFuture<T> promise) throws IOException {
         try {
             return promise.get();
@@ -62,7 +65,7 @@ public final class FetchedData extends InputStream {
         piece = pieces.next();
         position = 0;
         remainingBytes -= piece.length;
-        // Only a short piece, which may be empty, ends the member's session.
+        // Keep fetching until a short, possibly empty, chunk arrives, because only that ends the session on the member.
         ended = piece.length < BackupSender.PIECE_BYTES;
         if (remainingBytes < 0 || (ended && remainingBytes > 0)) {
             throw new EOFException("the member's snapshot does not have the announced length");

@@ -11,9 +11,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups that a backup is to have.
+ * The groups that a backup should include.
  *
- * @param named null unless the caller has listed them. Otherwise groups that are created during the backup may be wanted too
+ * @param named the group names if the caller listed them explicitly; otherwise null, in which case groups that are
+ *     created during the backup may be included too
  */
 public record GroupSelection(
         Predicate<String> wanted, @Nullable Set<String> named) {
@@ -26,22 +27,28 @@ public record GroupSelection(
         return new GroupSelection(named::contains, named);
     }
 
-    /** Throws an {@link IllegalArgumentException} if a named group does not exist. */
+    /**
+     * Returns the backup header for the selected groups. Throws an {@link IllegalArgumentException} if a named group
+     * does not exist.
+     */
     public HostBackup headOf(CatalogueState catalogue) {
         return HostBackup.of(catalogue, named == null ? clustersIn(catalogue).keySet() : named);
     }
 
-    /** Whether no group is left out. */
+    /** Returns whether the selection includes every group in the catalogue. */
     public boolean covers(CatalogueState catalogue) {
         return catalogue.groups().keySet().stream().allMatch(wanted);
     }
 
-    /** Whether no other group can matter. */
+    /** Returns whether the selection names at most one group, so that consistency between groups does not matter. */
     public boolean isSingle() {
         return named != null && named.size() <= 1;
     }
 
-    /** Whether no wanted group was created, deleted, restored or recovered between two states. */
+    /**
+     * Returns true if no selected group was created, deleted, restored or recovered between two states of the
+     * catalogue.
+     */
     boolean isUnchanged(CatalogueState before, CatalogueState after) {
         long stillThere = after.groups().values().stream()
                 .filter(row -> row.id() >= before.nextGroup())

@@ -21,18 +21,18 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * The header of a backup of several groups: magic, version, the length-prefixed fields, and their CRC-32C. A complete
- * {@link Backup} of each group follows it.
+ * The header of a backup of several hosted groups. It is encoded as a magic number, a version, the length-prefixed
+ * fields, and their CRC-32C, and is followed by a complete {@link Backup} of each group.
  *
- * @param declarations those of the groups, in the order of their creation. A set has its full number of shards here, even if
- *     the backup holds only some
+ * @param declarations the groups' declarations, in order of creation; a shard set is declared with all its shards, even
+ *     if the backup holds only some
  * @param groups the names of the groups whose backups follow, in that order
  */
 public record HostBackup(List<Declaration> declarations, List<String> groups) {
-    /** "CoraHost" */
+    /** The magic number that starts a backup of several groups, which is "CoraHost" in ASCII. */
     static final long MAGIC = 0x43_6f_72_61_48_6f_73_74L;
 
-    /** The advice when one group has no backup. */
+    /** The advice in the error message when one of the groups cannot be backed up. */
     public static final String LEAVE_OUT =
             "To back up the other groups, name them in the call, or use cluster backup --without";
 
@@ -44,9 +44,9 @@ public record HostBackup(List<Declaration> declarations, List<String> groups) {
     }
 
     /**
-     * The header for some groups.
+     * Returns the header for a backup of the given groups.
      *
-     * @throws IllegalArgumentException if one is not in the catalogue
+     * @throws IllegalArgumentException if one of the groups is not in the catalogue
      */
     public static HostBackup of(CatalogueState catalogue, Collection<String> wanted) {
         for (String name : wanted) {
@@ -72,7 +72,7 @@ public record HostBackup(List<Declaration> declarations, List<String> groups) {
         return new Declaration(name, catalogue.shards().getOrDefault(name, 0), row.traits(), 0);
     }
 
-    /** Writes this header and the groups. The stream stays open. */
+    /** Writes this header followed by each group's backup, and leaves the stream open. */
     public void write(GroupWriter writer, OutputStream target) throws IOException, StorageException {
         ByteWriter fields = new ByteWriter()
                 .bytes(CatalogueCommand.CODEC.encode(new CatalogueCommand.Declare(declarations, 0)))
@@ -90,7 +90,7 @@ public record HostBackup(List<Declaration> declarations, List<String> groups) {
         target.flush();
     }
 
-    /** Reads a header, and leaves the stream at the first group. */
+    /** Reads a header, and leaves the stream positioned at the first group's backup. */
     public static HostBackup read(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
         long magic = in.readLong();

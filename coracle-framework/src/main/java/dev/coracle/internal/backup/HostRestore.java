@@ -52,27 +52,30 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 
-/** Founds a cluster of one host from backups. Used once: add the backups, then {@link #run}. */
+/**
+ * Restores backups into the data directory of a new cluster with one host. An instance is used once: add the backups,
+ * and then call {@link #run}.
+ */
 public final class HostRestore {
     private static final long GROUP = 0;
 
-    /** More than the log adds to an entry, with a hard state and a snapshot's record. */
+    /** An upper bound on the log's overhead per entry, including a hard state and a snapshot record. */
     private static final int SLACK_BYTES = 1 << 10;
 
     private final World world;
     private final StoreRevisions revisions;
     private final Map<String, Declaration> declarations = new LinkedHashMap<>();
 
-    /** The stream of each group, in the order of reading. Groups may share a stream. */
+    /** The stream with each group's backup, in the order in which they are read. Several groups may share a stream. */
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
     private final Map<String, Options> options = new HashMap<>();
 
     /**
-     * What the caller wants for the groups of one backup.
+     * The restore options for the groups of one backup.
      *
-     * @param publishes whether their publishers are released
-     * @param lastEvents is called when the restore is complete
+     * @param publishes whether the restored groups may publish their events without waiting for an operator
+     * @param lastEvents receives each group's last event when the restore is complete
      */
     public record Options(boolean publishes, Consumer<LastEvent> lastEvents) {}
 
@@ -113,7 +116,10 @@ public final class HostRestore {
         }
     }
 
-    /** Writes the host's directory. Nothing starts there until its last write, the cluster file, is done. */
+    /**
+     * Writes the new host's data directory. The cluster file is written last, so no host can start from an incomplete
+     * restore.
+     */
     public void run(Path path) throws IOException, StartException, StorageException {
         requireComplete();
         Backup.Reader first = new Backup.Reader(streams.values().iterator().next());
@@ -162,7 +168,10 @@ public final class HostRestore {
         reports.forEach(Runnable::run);
     }
 
-    /** Like {@link #run}, but only checks the groups, and keeps their names for a restore into the running cluster. */
+    /**
+     * Writes a host's data directory like {@link #run}, but without the groups. Their backups are only validated, and
+     * their names are reserved for a later restore into the running cluster.
+     */
     public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
         requireGroups();
         List<BackupHead> heads = new ArrayList<>();
@@ -231,10 +240,10 @@ public final class HostRestore {
         return new StartException(StartException.Kind.CONTRADICTION, reason);
     }
 
-    /** Writes the logs of the host with an id, which is also its member id in each group. */
+    /** Writes the logs of the restored host. {@code id} is the host's ID, which is also its member ID in each group. */
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
-        /** Writes a group's replica. */
+        /** Writes one group's replica from its backup. */
         RestoredLog restore(GroupRow row, Backup.Reader reader, boolean publishes)
                 throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();
@@ -261,7 +270,7 @@ public final class HostRestore {
             return restored;
         }
 
-        /** Begins the root group with a snapshot of a catalogue. */
+        /** Initializes the root group's log with a snapshot of the given catalogue. */
         void foundRoot(LogStore root, BackupHead origin, CatalogueState catalogue)
                 throws IOException, StorageException {
             MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());

@@ -7,15 +7,24 @@ import java.io.PrintStream;
 import java.time.Instant;
 import java.util.Optional;
 
-/** When the last complete backup of the cluster was written. Thread-safe. */
+/** Tracks when the cluster's last complete backup was written. Implementations are thread-safe. */
 public interface LastBackup {
-    /** In a call, in place of a time: the caller has just completed a backup, and the receiver's calendar says when. */
+    /**
+     * A special timestamp in a request, which means that the caller has just completed a backup. The receiver
+     * substitutes its own wall-clock time.
+     */
     long NOW = -1;
 
-    /** Does not wait. A process that has missed a backup learns of it soon after this call. */
+    /**
+     * Returns the time of the last known backup, without blocking. If this process has missed a later backup, it learns
+     * of that one soon after this call.
+     */
     Optional<Instant> time();
 
-    /** Records a backup, and runs {@code next} when all members have stored that, or after an election timeout. */
+    /**
+     * Records that a backup has just been completed. Runs {@code next} once all members have stored the time, or after
+     * an election timeout.
+     */
     void completed(Runnable next);
 
     /** Flushes a finished backup. Returns false if the stream has failed without throwing, as {@code System.out} does. */
@@ -24,7 +33,7 @@ public interface LastBackup {
         return !(out instanceof PrintStream printed && printed.checkError());
     }
 
-    /** The request of a client that has completed a backup. */
+    /** Returns the request with which a client reports that it has completed a backup. */
     static byte[] completion() {
         return new ByteWriter().int64(NOW).toByteArray();
     }

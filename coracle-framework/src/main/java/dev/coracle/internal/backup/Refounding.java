@@ -28,29 +28,32 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Writes the log with which a hosted group begins anew, with one replica as its only member.
+ * Writes the log with which a restored or recovered hosted group starts over, with a single replica as its only member.
  *
- * @param id the member id of that replica
- * @param log appends an entry as committed
+ * @param id the member ID of that replica
+ * @param log appends each entry as committed
  */
 public record Refounding(long id, Backup.EntrySink log) {
     private static final long READ_BYTES = 1 << 20;
 
-    /** For elections after the last known one. It is small, since a later restore may have only its clock to exceed the result. */
+    /**
+     * The number of terms that are skipped to allow for elections after the last known term. It is small, because a
+     * later restore may have to exceed the result using only its clock.
+     */
     private static final long TERM_MARGIN = 100;
 
     /**
-     * The first term of a restored or recovered cluster. The old one may have reached terms that are not known here, but not one for each
-     * millisecond.
+     * Returns the first term of a restored or recovered cluster, which is at least the current time in milliseconds.
+     * This exceeds any unknown terms of the old cluster, which cannot have held an election every millisecond.
      */
     public static long firstTerm(long knownTerm, long nowMillis) {
         return Math.max(knownTerm + TERM_MARGIN, nowMillis);
     }
 
     /**
-     * Writes what a backup holds.
+     * Writes a backup's snapshot and entries.
      *
-     * @throws StartException if it does not fit the group's type
+     * @throws StartException if the backup does not match the group's type
      */
     public RestoredLog fill(Backup.Reader reader, String group, GroupTraits traits, RestoredLog.Snapshots snapshots)
             throws IOException, StartException, StorageException {
@@ -68,13 +71,19 @@ public record Refounding(long id, Backup.EntrySink log) {
         return restored;
     }
 
-    /** Forgets the removed members too: a new catalogue gives out their ids again, and they could never be added. */
+    /**
+     * Returns a member table with only this replica. The removed members are dropped too, because a new catalogue
+     * reuses their IDs, which could otherwise never be added.
+     */
     private MemberTable alone(MemberTable old) {
         MemberTable empty = new MemberTable(Ids.byId(), Ids.sorted(List.of()), 1, old.required());
         return empty.withConfiguration(ConfState.ofVoters(id), Ids.byId());
     }
 
-    /** Begins the new cluster's first term, with this replica as the only voter. Returns the last entry. */
+    /**
+     * Appends the entries that start the new cluster's first term, with this replica as the only voter. Returns the ID
+     * of the last entry.
+     */
     public EntryId found(EntryId last, long lowestTerm, Bytes details, Version required)
             throws IOException, StorageException {
         long term = firstTerm(last.term(), lowestTerm);
@@ -83,7 +92,10 @@ public record Refounding(long id, Backup.EntrySink log) {
         return new EntryId(term, last.index() + 2);
     }
 
-    /** Lets a restored group publish its events at once, if it has any. */
+    /**
+     * Appends an entry that lets a restored group publish its events immediately. Does nothing if the group does not
+     * use effects.
+     */
     public void release(RestoredLog restored, EntryId last, long clusterId) throws IOException, StorageException {
         if (restored.required().covers(Version.EFFECTS)) {
             log.accept(new Entry(
@@ -91,7 +103,10 @@ public record Refounding(long id, Backup.EntrySink log) {
         }
     }
 
-    /** The entries that make a survivor the only member of its group, when all that its log holds is committed. */
+    /**
+     * Returns the entries that make a surviving replica the only member of its group, assuming that its whole log is
+     * treated as committed.
+     */
     public static List<Entry> ofRecovery(long id, long term, LogStore log) throws StorageException {
         LogStore.Recovered found = log.recover(0);
         StoredMembers members =

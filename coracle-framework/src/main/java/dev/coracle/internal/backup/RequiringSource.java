@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 
-/** A snapshot that also records a version which its group requires from outside: that of the group's hosts. */
+/**
+ * Wraps a snapshot so that its header also records the version that the group's hosts require, which the group's own
+ * log may not record.
+ */
 public final class RequiringSource implements SnapshotStore.Source {
     private final SnapshotStore.Source source;
     private final byte[] prefix;
@@ -19,7 +22,7 @@ public final class RequiringSource implements SnapshotStore.Source {
 
     private RequiringSource(SnapshotStore.Source source, Version required) throws IOException {
         this.source = source;
-        // Only the member table changes, so the sessions behind it need not be held in memory.
+        // Rewrite only the member table, so that the sessions that follow it need not be held in memory.
         InputStream data = source.data();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         replacedBytes = SnapshotHead.copyRequiring(data, required, out);
@@ -27,9 +30,10 @@ public final class RequiringSource implements SnapshotStore.Source {
     }
 
     /**
-     * Returns a snapshot that records {@code required}, and takes over {@code source}.
+     * Returns a snapshot source that records at least the {@code required} version. The result takes ownership of
+     * {@code source}.
      *
-     * @param recorded what the group's own entries require
+     * @param recorded the version that the group's own entries already require
      */
     public static SnapshotStore.Source of(SnapshotStore.Source source, Version required, Version recorded)
             throws StorageException {
@@ -48,7 +52,10 @@ public final class RequiringSource implements SnapshotStore.Source {
         }
     }
 
-    /** Undoes {@link #of}, for a snapshot that entries follow: those must be applied under the version that they had. */
+    /**
+     * Returns the original snapshot without the change made by {@link #of}. This is needed if log entries follow the
+     * snapshot, because they must be applied under their original version.
+     */
     static BackupSource.Opened original(BackupSource.Opened opened) {
         return opened.source() instanceof RequiringSource raised
                 ? new BackupSource.Opened(opened.head().withDataBytes(raised.source.size()), raised.source)

@@ -7,34 +7,47 @@ import dev.coracle.internal.catalogue.Declaration;
 import java.util.List;
 
 /**
- * The calls of a restore into a running cluster. The client has one host plan it, writes each group's log to the host that the plan
- * names, and then has all groups take effect in one entry. A request begins with the number of its step, so the order is a format.
+ * The steps of restoring a backup into a running cluster. The client asks one host for a plan, uploads each group's log
+ * to the host that the plan names, and then activates all groups with a single log entry. A request starts with its
+ * step's ordinal, so the order of the constants is part of the wire format.
  */
 public enum RestoreStep {
-    /** A {@link Request}. The reply is the {@code CatalogueCommand.Found} for {@link #COMMIT}. */
+    /**
+     * Plans the restore described by a {@link Request}. The response is the {@code CatalogueCommand.Found} to send with
+     * {@link #COMMIT}.
+     */
     PLAN,
-    /** The steps from here to {@link #END_LOG} write a log. Each request has the log's key and a sequence number, which starts at 0 for each key. */
+    /**
+     * Starts the upload of a snapshot. In this step and all those up to {@link #END_LOG}, the request has the log's key
+     * and a sequence number that starts at 0 for each key.
+     */
     BEGIN_SNAPSHOT,
     SNAPSHOT_DATA,
     END_SNAPSHOT,
     ENTRIES,
-    /** Makes the log durable. */
+    /** Ends the upload of a log, and makes the log durable. */
     END_LOG,
-    /** Keeps the logs with some keys for another while, and fails if one is gone. */
+    /** Postpones the expiry of the uploaded logs with the given keys, and fails if one has already been discarded. */
     RENEW,
-    /** Drops the logs with some keys. */
+    /** Discards the uploaded logs with the given keys. */
     ABORT,
     COMMIT,
-    /** Replies when the receiver's replica of a group has started from its log, and the one that it replaces takes no more requests. */
+    /**
+     * Waits until the receiver's replica of a group has started from its restored log, and the replica that it replaces
+     * accepts no more requests.
+     */
     AWAIT,
-    /** The reply has the receiver's time, and the cluster id and the term of each of its replicas. Release 4d560711 lacks this step. */
+    /**
+     * Returns the receiver's time, and the cluster ID and term of each of its replicas. Release 4d560711 does not
+     * support this step.
+     */
     TERMS;
 
     /**
-     * What a client wants to restore.
+     * The groups that a client wants to restore.
      *
-     * @param declarations of their traits, only the names of the types count
-     * @param replaces whether groups that exist are replaced
+     * @param declarations the groups' declarations; of their traits, only the type names are used
+     * @param replaces whether existing groups are replaced
      */
     public record Request(List<Declaration> declarations, List<String> groups, boolean replaces) {
         public ByteWriter write(ByteWriter out) {
@@ -51,7 +64,7 @@ public enum RestoreStep {
         }
     }
 
-    /** Begins a request to a host. */
+    /** Returns a writer that already holds the header of this step's request to the given host. */
     public ByteWriter to(long host) {
         return new ByteWriter().int8(ordinal()).int64(host);
     }

@@ -27,17 +27,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a backup has put into an empty log.
+ * A summary of the data that restoring a backup has written to an empty log.
  *
- * @param last the last entry, or the snapshot
+ * @param last the ID of the last entry, or of the snapshot if there are no entries
  * @param required the version that the backup requires
- * @param lastEvent null if its commands have no effects
+ * @param lastEvent the position of the last event, or null if the commands have no effects
  */
 public record RestoredLog(
         EntryId last, Version required, @Nullable LastEvent lastEvent) {
     private static final long GROUP = 0;
 
-    /** Takes the snapshot with which an empty log begins. */
+    /** Stores the snapshot with which a restored log starts. */
     public interface Snapshots {
         void write(SnapshotMetadata metadata, SnapshotHead head, InputStream rest) throws IOException, StorageException;
 
@@ -60,10 +60,11 @@ public record RestoredLog(
     }
 
     /**
-     * Writes what a backup holds. Its members are left out, from the first entry on: they may run, and would be called.
+     * Writes a backup's snapshot and entries. The old members are removed from the snapshot, and configuration changes
+     * are replaced by empty entries. Otherwise the restored member would contact old members that may still be running.
      *
-     * @param id the only member of the snapshot
-     * @param members derives the snapshot's member table from the backup's
+     * @param id the ID of the restored snapshot's only member
+     * @param members derives the restored snapshot's member table from the backup's
      * @param entries appends each entry to the log
      */
     public static RestoredLog fill(
@@ -99,15 +100,16 @@ public record RestoredLog(
     }
 
     /**
-     * The last event, for a restore of several groups. A copy that has no identity yet still names the source of its original, and must
-     * not contradict what is told of that.
+     * Returns the last event to report for one group in a restore of several groups. A copy of a group that has no
+     * identity yet still names its original as the event source. Its last event is omitted if the original is restored
+     * too, so that the two reports do not conflict.
      */
     public Optional<LastEvent> lastEventOf(String group, Collection<String> restored) {
         return Optional.ofNullable(lastEvent)
                 .filter(event -> event.group().equals(group) || !restored.contains(event.group()));
     }
 
-    /** The cluster file for a member at a backup's address, alone in a new cluster. */
+    /** Returns the cluster file for the only member of a new cluster, at the address recorded in a backup. */
     public static ClusterFile clusterFile(BackupHead head, long clusterId, String name, long member, String runs) {
         return new ClusterFile(
                         Dialect.NATIVE,

@@ -30,19 +30,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the command with which a restored store begins at a small revision. Show it the snapshot and the entries first.
+ * Creates the log entry that makes a restored store continue with small revision numbers. The store's snapshot and
+ * entries must be passed to this object first.
  *
- * <p>A store jumps to a thousand times the milliseconds of the entry that binds it to another cluster. Its leader would propose that
- * entry. Here it is written beforehand, with a hundredth of the time, so every version of the store applies it in the same way.
+ * <p>When an entry binds a store to a different cluster, the revision jumps to 1,000 times that entry's timestamp in
+ * milliseconds. Normally the store's leader proposes this entry. This class writes it in advance with one hundredth of
+ * the current time, which every version of the store applies in the same way.
  *
- * <p>The tools run without the store's classes, so this knows two of its formats, which never change: that command, and the
- * beginning of a snapshot.
+ * <p>The restore tools run without the store's classes, so this class duplicates two of the store's formats, which
+ * never change: that command, and the start of a snapshot.
  */
 public final class SmallRevisions {
     private static final long LIMIT = 100_000_000_000_000L;
     private static final int TIME_DIVISOR = 100;
 
-    /** The store's command {@code Begin}, up to the cluster's id, which follows as a varint. */
+    /** The encoded prefix of the store's {@code Begin} command. The cluster ID follows as a varint. */
     private static final byte[] BEGIN = {0x08, 7, 0x10};
 
     private static final byte[] SNAPSHOT_MAGIC = {'C', 'S', 'T', 'O', 1};
@@ -50,27 +52,33 @@ public final class SmallRevisions {
 
     private boolean otherApplication;
 
-    /** The command that has bound the snapshot to its cluster; null if there is none. */
+    /** The command that bound the snapshot to its cluster, or null if there is none. */
     private @Nullable Binding ofSnapshot;
 
     private final List<Binding> ofLog = new ArrayList<>();
 
-    /** A command {@code Begin}, and the least revision of the store after it, if it binds it to another cluster. */
+    /**
+     * A {@code Begin} command, and the store's minimum revision after it if it binds the store to a different cluster.
+     */
     private record Binding(ByteBuffer command, long revision) {}
 
-    /** @param kind what the data says that its cluster runs */
+    /**
+     * Creates an instance for the data of one cluster.
+     *
+     * @param kind the cluster kind that is recorded in the data
+     */
     public SmallRevisions(String kind) {
         otherApplication = !Kinds.match(kind, Kinds.STORE);
     }
 
-    /** Null unless a hosted group is a store that is to keep small revisions. */
+    /** Returns a new instance if the hosted group is a store and small revisions were requested, and null otherwise. */
     public static @Nullable SmallRevisions ifWanted(StoreRevisions revisions, GroupTraits traits) {
         return revisions == StoreRevisions.SMALL && traits.kind().equals(Kinds.STORE)
                 ? new SmallRevisions(Kinds.STORE)
                 : null;
     }
 
-    /** Refuses small revisions for groups among which there is no store. */
+    /** Throws if small revisions were requested but none of the groups is a store. */
     public static void requireStore(StoreRevisions revisions, Collection<Declaration> groups) throws StartException {
         if (revisions == StoreRevisions.SMALL
                 && groups.stream().allMatch(group -> ifWanted(revisions, group.traits()) == null)) {
@@ -87,14 +95,14 @@ public final class SmallRevisions {
         }
     }
 
-    /** Reads the beginning of a snapshot on its way to {@code next}. */
+    /** Returns a wrapper that inspects the start of a snapshot, and then passes the whole snapshot to {@code next}. */
     public RestoredLog.Snapshots beforeSnapshot(RestoredLog.Snapshots next) {
         return (metadata, head, rest) -> {
             InputStream buffered = new BufferedInputStream(rest);
             buffered.mark(Integer.MAX_VALUE);
             read(head, new DataInputStream(buffered));
             buffered.reset();
-            // Otherwise the buffer would grow to the whole snapshot.
+            // Drop the mark. Otherwise the buffer would grow to hold the whole snapshot.
             buffered.mark(0);
             next.write(metadata, head, buffered);
         };
@@ -109,7 +117,7 @@ public final class SmallRevisions {
             return;
         }
         long clusterId = in.readLong();
-        // The limits, the members' advertisements and the leases come before the oldest revision.
+        // Skip the limits, the members' advertisements and the leases to reach the oldest revision.
         in.skipNBytes(2 * Long.BYTES);
         for (int i = in.readInt(); i > 0; i--) {
             in.skipNBytes(Long.BYTES);
@@ -119,7 +127,7 @@ public final class SmallRevisions {
         ofSnapshot = clusterId == 0 ? null : new Binding(ByteBuffer.wrap(begin(clusterId)), in.readLong());
     }
 
-    /** Reads each entry on its way to {@code next}. */
+    /** Returns a wrapper that inspects each entry, and then passes it to {@code next}. */
     public Backup.EntrySink beforeEntries(Backup.EntrySink next) {
         return entry -> {
             readEntry(entry);
@@ -143,9 +151,9 @@ public final class SmallRevisions {
     }
 
     /**
-     * The entry that binds the store to a new cluster.
+     * Returns the entry that binds the store to a new cluster.
      *
-     * @throws StartException if what was read is no store, or has large revisions
+     * @throws StartException if the inspected data is not that of a store, or already has large revisions
      */
     public Entry entryAfter(EntryId last, long clusterId, long nowMillis) throws StartException {
         if (otherApplication || (ofSnapshot == null && ofLog.isEmpty())) {

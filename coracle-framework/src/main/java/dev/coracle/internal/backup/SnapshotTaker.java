@@ -29,7 +29,7 @@ public final class SnapshotTaker {
     private final Route route;
     private final long requestTimeoutNanos;
 
-    /** How long a snapshot waits for an election. */
+    /** How long a snapshot request waits for a leader to be elected. */
     private final long leaderTimeoutNanos;
 
     public SnapshotTaker(
@@ -46,7 +46,7 @@ public final class SnapshotTaker {
         this.leaderTimeoutNanos = Math.min(3 * electionNanos, requestTimeoutNanos / 2);
     }
 
-    /** Takes a snapshot of everything that was acknowledged before; fails without a leader. */
+    /** Takes a snapshot that covers all previously acknowledged writes. Fails if there is no leader. */
     void takeComplete(long deadlineNanos, Reply<SnapshotMetadata> reply) {
         TaskContext local = context.get();
         if (local == null) {
@@ -59,7 +59,10 @@ public final class SnapshotTaker {
                 Replies.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
     }
 
-    /** Like {@link #takeComplete}, but without a reachable leader it covers the entries known to be committed. */
+    /**
+     * Takes a snapshot like {@link #takeComplete}. If no leader is reachable, the snapshot covers only the entries that
+     * this member knows to be committed.
+     */
     public void take(long deadlineNanos, Reply<SnapshotMetadata> reply) {
         TaskContext local = context.get();
         if (local == null) {
@@ -85,7 +88,10 @@ public final class SnapshotTaker {
         });
     }
 
-    /** Asks each member whether it leads, since a read also times out if there is a leader but this member lags. */
+    /**
+     * Takes a snapshot after the linearizable read has timed out. Each member is first asked whether it is the leader,
+     * because the read also times out if there is a leader but this member lags.
+     */
     private void takeUnconfirmed(TaskContext local, long deadlineNanos, Reply<SnapshotMetadata> reply) {
         List<CompletableFuture<Boolean>> leading =
                 members.get().stream().map(member -> isLeader(local, member)).toList();

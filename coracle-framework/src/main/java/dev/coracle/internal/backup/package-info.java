@@ -1,5 +1,5 @@
 /**
- * Snapshots on request, and the format and sending of backups.
+ * On-demand snapshots, the backup formats, and the sending and restoring of backups.
  *
  * <p>May use the API's values and interfaces, and the internal packages up to {@code membership} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.

@@ -5,12 +5,12 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A checkpoint's directory, and the list to which its files must correspond. */
+/** A checkpoint of a disk-based state machine: a directory, and the list of the files that it must contain. */
 record Checkpoint(FileTree tree, FileList list) {
     static final String WRONG_CHECKSUM = "does not match its checksum";
     static final String BROKEN_SUFFIX = ".broken";
 
-    /** A file is not as it is listed. */
+    /** Signals that a checkpoint's file is missing, or differs from its listed size or checksum. */
     static final class DamagedException extends StorageException {
         private static final long serialVersionUID = 1L;
 
@@ -33,14 +33,17 @@ record Checkpoint(FileTree tree, FileList list) {
         }
     }
 
-    /** Reads a file, and throws at its end if it is damaged. */
+    /** Reads a file into {@code sink}, and throws afterwards if the file is corrupt. */
     void read(FileList.File file, FileTree.PieceSink sink) throws IOException, DamagedException {
         if (!file.equals(tree.read(file.name(), sink))) {
             throw damaged(file, WRONG_CHECKSUM);
         }
     }
 
-    /** What is wrong with a file; null if nothing is. Unless asked to, reads only a file that is newer than the directory. */
+    /**
+     * Returns a description of what is wrong with a file, or null if nothing is. The checksum is verified only if
+     * {@code read} is true, or if the file is not older than the checkpoint's directory.
+     */
     @Nullable
     String faultOf(FileList.File file, boolean read) throws IOException {
         Disk.Attributes found = tree.find(file.name());
@@ -66,7 +69,10 @@ record Checkpoint(FileTree tree, FileList list) {
         return new IOException("reading " + tree.path(file.name()) + " failed: " + cause, cause);
     }
 
-    /** Replaces the files that are not sound by those of an equal checkpoint. A crash leaves each old or new. */
+    /**
+     * Replaces corrupt or unreadable files with their copies from an identical checkpoint. Each replacement is atomic
+     * with respect to crashes.
+     */
     void mendFrom(Checkpoint equal) throws IOException, DamagedException {
         tree.createDirectories(list);
         for (FileList.File file : list.files()) {

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores a snapshot that arrives as one stream. The manifest goes to the {@code .snap} file, and the files to a checkpoint.
- * Another kind of snapshot goes to the {@code .snap} file whole.
+ * Stores a snapshot that arrives as a single stream. The manifest is written to the {@code .snap} file, and the files
+ * to a checkpoint directory. A snapshot that is not a checkpoint is written entirely to the {@code .snap} file.
  */
 final class CheckpointSink implements SnapshotStore.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -23,10 +23,13 @@ final class CheckpointSink implements SnapshotStore.Sink {
     private final Runnable onLackOfRoom;
     private final Manifest manifest = new Manifest();
 
-    /** Set once the manifest of a checkpoint is complete. */
+    /** The state of the incoming checkpoint, or null until a checkpoint's manifest has been received completely. */
     private @Nullable Receiving receiving;
 
-    /** Set during each write, and left set by one that fails: its caller may not have passed the failure on. */
+    /**
+     * Whether a write is in progress or has failed. A failure is remembered because the caller of that write may have
+     * swallowed the exception.
+     */
     private boolean broken;
 
     private record Receiving(FileTree temporary, FileList list, Unpacker unpacker, EarlySync sync) {}
@@ -46,7 +49,11 @@ final class CheckpointSink implements SnapshotStore.Sink {
         }
     };
 
-    /** @param worker syncs files early; what it does not get to is synced by {@link #commit} */
+    /**
+     * Creates a sink for one snapshot.
+     *
+     * @param worker syncs files in the background; {@link #commit} syncs any that remain
+     */
     CheckpointSink(SnapshotStore.Sink snap, Checkpoints.Hold hold, Executor worker, Runnable onLackOfRoom) {
         this.snap = snap;
         this.hold = hold;
@@ -102,7 +109,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
         if (receiving != null) {
             receiving.unpacker().finish();
             receiving.sync().finish();
-            // Files that are newer than their checkpoint's directory would be read at every start.
+            // Update the directory's modification time. Files that are newer than their directory would be verified at
+            // every start.
             receiving.temporary().touch();
             hold.publish(receiving.temporary(), receiving.list());
         }

@@ -15,21 +15,22 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of a data directory that may hold checkpoints, in one of two forms. For transfers and backups a snapshot is one
- * stream: the {@link Manifest}, then the bytes of the files. For the member's own node it is only the manifest, since its
- * {@link DiskMachine} uses the files where they are. Other kinds of snapshot pass unchanged.
+ * A snapshot store whose snapshots may be checkpoints. It presents them in one of two forms. For transfers and backups,
+ * a snapshot is a single stream: the {@link Manifest}, followed by the contents of the files. For the member's own
+ * node, a snapshot is only the manifest, because the {@link DiskMachine} uses the files in place. Snapshots that are
+ * not checkpoints are passed through unchanged.
  */
 public final class CheckpointStore implements SnapshotStore {
     private final Checkpoints checkpoints;
     private final SnapshotStore snapshots;
 
-    /** Whether the streams include the files. */
+    /** Whether snapshot streams include the contents of the files, or only the manifest. */
     private final boolean whole;
 
-    /** Releases a checkpoint that was read, which may delete it. */
+    /** The executor that releases a checkpoint after it has been read. Releasing may delete the checkpoint. */
     private final Executor releaser;
 
-    /** Syncs received files early. It may drop its tasks. */
+    /** The executor that syncs received files in the background. It is allowed to drop tasks. */
     private final Executor syncer;
 
     private CheckpointStore(Checkpoints checkpoints, boolean whole, Executor releaser, Executor syncer) {
@@ -40,27 +41,31 @@ public final class CheckpointStore implements SnapshotStore {
         this.syncer = syncer;
     }
 
-    /** The manifests alone. */
+    /** Returns a store whose snapshots consist only of the manifest, for the member's own node. */
     public static SnapshotStore forNode(Checkpoints checkpoints) {
         return new CheckpointStore(checkpoints, false, Runnable::run, task -> {});
     }
 
-    /** The manifests, for a process that has not locked the data directory and so must change nothing. */
+    /**
+     * Returns a read-only store of manifests, for a process that has not locked the data directory and so must change
+     * nothing.
+     */
     public static SnapshotStore forReading(Disk disk, FileSnapshotStore snapshots) {
         Checkpoints checkpoints = new Checkpoints(disk, snapshots);
         checkpoints.close();
         return forNode(checkpoints);
     }
 
-    /** Whole streams, for a member that does not run. */
+    /** Returns a store whose snapshots include the contents of the files, for a stopped member. */
     public static SnapshotStore forStreams(Checkpoints checkpoints) {
         return new CheckpointStore(checkpoints, true, Runnable::run, task -> {});
     }
 
     /**
-     * Whole streams, for the member that runs a machine.
+     * Returns a store whose snapshots include the contents of the files, for a running member.
      *
-     * @param worker syncs received files, and deletes checkpoints: a transfer may end on a thread that must not wait
+     * @param worker syncs received files and deletes checkpoints, because a transfer may end on a thread that must not
+     *     block
      */
     public static SnapshotStore forStreams(Checkpoints checkpoints, Executor worker) {
         return new CheckpointStore(checkpoints, true, worker, worker);
@@ -117,7 +122,7 @@ public final class CheckpointStore implements SnapshotStore {
                 reader.close();
             }
         } catch (Exception e) {
-            // Nothing was written.
+            // Ignore the error: the file was only read, so no data is lost.
         }
     }
 
@@ -146,7 +151,7 @@ public final class CheckpointStore implements SnapshotStore {
     private final class CheckpointSource implements Source {
         private final SnapshotMetadata metadata;
 
-        /** The file with the manifest; null if that is in memory as a whole. */
+        /** The open {@code .snap} file that holds the manifest, or null if the whole manifest is in memory. */
         private final @Nullable Source snap;
 
         private final Manifest manifest;

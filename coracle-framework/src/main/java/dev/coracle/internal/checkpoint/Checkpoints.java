@@ -21,19 +21,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories of a member's checkpoints, named {@code INDEX-CHECKSUM}. Each is filled under a temporary name and made
- * durable before a {@code .snap} file lists its files. Invariant: it stays for as long as a {@code .snap} file names it,
- * or may do so again after a power cut, and while somebody holds its index. Thread-safe.
+ * Manages the directories of a member's checkpoints, which are named {@code INDEX-CHECKSUM}. Each directory is filled
+ * under a temporary name, and is made durable before a {@code .snap} file refers to it. A directory is kept as long as
+ * its index is held, or a {@code .snap} file refers to it or could reappear after a power failure. Thread-safe.
  */
 public final class Checkpoints implements AutoCloseable {
-    /** The name of their parent in a data directory. */
+    /** The name of the subdirectory of the data directory that holds the checkpoints. */
     public static final String NAME = "checkpoints";
 
     static final long GROUP = 0;
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Also matches the temporary names, and those that an engine derives from them. */
+    /**
+     * Matches the names of checkpoint directories, including temporary names and the names that a storage engine
+     * derives from them.
+     */
     private static final Pattern OWN_NAME = Pattern.compile("([0-9a-f]{16})-.+");
 
     private final Disk disk;
@@ -41,23 +44,32 @@ public final class Checkpoints implements AutoCloseable {
     private final FileSnapshotStore snapshots;
     private final SuspectFiles suspects = new SuspectFiles();
 
-    /** Guarded by this, like {@link #temporaries}. */
+    /**
+     * The open holds, each of which protects the checkpoints of one index from deletion. Guarded by {@code this}, as is
+     * {@link #temporaries}.
+     */
     private final List<Hold> holds = new ArrayList<>();
 
     private long temporaries;
 
-    /** Used only by the snapshot writer. */
+    /** The action to run after old snapshots have been purged. Accessed only by the snapshot writer thread. */
     private Runnable afterPurge = () -> {};
 
-    /** Tells whether a new checkpoint in place of the given one would free room. */
+    /** Tests whether replacing the given checkpoint with a new one would free disk space. */
     private volatile Predicate<Checkpoint> wasteful = checkpoint -> false;
 
     private final AtomicBoolean demandForRoom = new AtomicBoolean();
 
-    /** Once set, no directory is published or deleted. Written while synchronized. */
+    /**
+     * Whether this object is closed, after which no directory is published or deleted. Written while holding
+     * {@code this}.
+     */
     private volatile boolean closed;
 
-    /** Keeps all directories of an index. Closing it deletes those that are not needed any more. */
+    /**
+     * Protects all checkpoint directories of one index from deletion. Closing the hold deletes the directories that are
+     * no longer needed.
+     */
     final class Hold implements AutoCloseable {
         private final long index;
 
@@ -65,7 +77,7 @@ public final class Checkpoints implements AutoCloseable {
             this.index = index;
         }
 
-        /** A name that does not exist yet, for a directory that will be published. */
+        /** Returns an unused temporary path for a checkpoint directory that will be published later. */
         FileTree newTemporary() throws IOException {
             synchronized (Checkpoints.this) {
                 requireOpen();
@@ -78,7 +90,7 @@ public final class Checkpoints implements AutoCloseable {
             }
         }
 
-        /** Makes a temporary directory, whose files are synced, durable under its final name. */
+        /** Durably renames a temporary directory to its final name. The directory's files must already be synced. */
         void publish(FileTree temporary, FileList list) throws IOException {
             temporary.syncDirectories(list);
             disk.createDurably(parent.root());
@@ -86,7 +98,8 @@ public final class Checkpoints implements AutoCloseable {
             synchronized (Checkpoints.this) {
                 requireOpen();
                 if (disk.exists(target.tree().root())) {
-                    // A .snap file may need it at any moment.
+                    // Repair the existing directory in place instead of replacing it, because a .snap file may refer to
+                    // it.
                     mend(target, new Checkpoint(temporary, list));
                 } else {
                     disk.rename(temporary.root(), target.tree().root());
@@ -105,7 +118,7 @@ public final class Checkpoints implements AutoCloseable {
         }
     }
 
-    /** The checkpoints beside a directory of snapshots. */
+    /** Creates the manager for the checkpoints directory that is a sibling of the snapshot directory. */
     public Checkpoints(Disk disk, FileSnapshotStore snapshots) {
         this.disk = disk;
         this.parent = new FileTree(disk, snapshots.directory().resolveSibling(NAME));
@@ -131,8 +144,9 @@ public final class Checkpoints implements AutoCloseable {
     }
 
     /**
-     * The checkpoint that a {@code .snap} file names. Null for another kind of snapshot, and if the file itself holds all the
-     * bytes, as it does when a version without checkpoints has received it.
+     * Returns the checkpoint that a {@code .snap} file refers to. Returns null if the snapshot is not a checkpoint, or
+     * if the {@code .snap} file itself contains the files, as it does when it was received by a version without
+     * checkpoints.
      */
     @Nullable
     Checkpoint namedBy(SnapshotStore.Source source, Manifest manifest) {
@@ -148,7 +162,7 @@ public final class Checkpoints implements AutoCloseable {
         }
     }
 
-    /** The checkpoint of the newest snapshot; null if it has none, or cannot be read. */
+    /** Returns the checkpoint of the newest snapshot, or null if that snapshot has none or cannot be read. */
     @Nullable
     Checkpoint newest() {
         try {
@@ -160,7 +174,10 @@ public final class Checkpoints implements AutoCloseable {
         }
     }
 
-    /** Reads all files of the newest checkpoint, which a running member may replace meanwhile, and describes a fault. */
+    /**
+     * Verifies all files of the newest checkpoint, and returns a description of the first problem. Reports nothing if a
+     * running member has replaced the checkpoint in the meantime.
+     */
     public Optional<String> findDamage() {
         Checkpoint checkpoint = newest();
         try {
@@ -188,7 +205,10 @@ public final class Checkpoints implements AutoCloseable {
         wasteful = test;
     }
 
-    /** Notes that a leader's checkpoint does not fit. A member that is behind applies nothing, so no snapshot would fall due. */
+    /**
+     * Called when the leader's checkpoint does not fit on the disk. Requests a new local snapshot if that would free
+     * space. A lagging member applies no entries, so it would otherwise never take one.
+     */
     void onLackOfRoom() {
         Checkpoint newest = newest();
         if (newest != null && wasteful.test(newest)) {
@@ -200,7 +220,9 @@ public final class Checkpoints implements AutoCloseable {
         return demandForRoom.getAndSet(false);
     }
 
-    /** Runs an action when the log has recorded a newer snapshot. */
+    /**
+     * Sets the action to run when old snapshots are purged, which happens after the log has recorded a newer snapshot.
+     */
     void afterNextPurge(Runnable action) {
         afterPurge = action;
     }
@@ -210,7 +232,9 @@ public final class Checkpoints implements AutoCloseable {
         afterPurge.run();
     }
 
-    /** Deletes the directories that nobody needs. After a failure, the next call tries again. */
+    /**
+     * Deletes the checkpoint directories that are no longer needed. A failure is logged, and the next call tries again.
+     */
     public synchronized void sweep() {
         try {
             if (closed || !disk.exists(parent.root())) {
@@ -219,7 +243,8 @@ public final class Checkpoints implements AutoCloseable {
             for (String name : disk.list(parent.root())) {
                 Matcher own = OWN_NAME.matcher(name);
                 if (own.matches() && !isNeeded(Long.parseUnsignedLong(own.group(1), 16), parent.child(name))) {
-                    // The .snap file that named it must not come back.
+                    // First make the deletion of the .snap file durable, so that it cannot reappear without its
+                    // checkpoint after a crash.
                     disk.syncDirectory(snapshots.directory());
                     parent.child(name).delete();
                 }
@@ -246,7 +271,10 @@ public final class Checkpoints implements AutoCloseable {
         return false;
     }
 
-    /** Renames a damaged file, so that no start uses it. No further checkpoint is published: it would hold the same file. */
+    /**
+     * Renames a corrupt file so that no later start uses it. No further checkpoint is published, because it would
+     * contain the same file.
+     */
     synchronized void setAside(Checkpoint checkpoint, FileList.File file) throws IOException {
         requireOpen();
         closed = true;
@@ -263,7 +291,9 @@ public final class Checkpoints implements AutoCloseable {
         }
     }
 
-    /** Waits for a change in progress. Called before the data directory is unlocked. */
+    /**
+     * Prevents further changes, after waiting for any change in progress. Called before the data directory is unlocked.
+     */
     @Override
     public synchronized void close() {
         closed = true;

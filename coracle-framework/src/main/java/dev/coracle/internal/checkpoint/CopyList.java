@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A file in a checkpoint that names, one on each line, the files that the machine did not share with it. A start copies these
- * whatever {@code neverChanges} says, so a wrong answer of that method alone destroys nothing. The machine never sees the list.
+ * Reads and writes the file in a checkpoint that lists, one per line, the files that the state machine copied rather
+ * than hard-linked. At startup these files are always copied, whatever {@code neverChanges} returns, so a bug in that
+ * method alone cannot corrupt the checkpoint. The state machine never sees the list.
  */
 final class CopyList {
     static final String NAME = ".coracle-copies";
@@ -25,7 +26,7 @@ final class CopyList {
         }
     }
 
-    /** The names; none if the checkpoint has no such list. */
+    /** Returns the listed file names, or an empty set if the checkpoint has no such list. */
     static Set<String> read(Checkpoint checkpoint) throws IOException, Checkpoint.DamagedException {
         StringBuilder text = new StringBuilder();
         for (FileList.File file : checkpoint.list().files()) {

@@ -5,23 +5,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a damaged or unreadable file that the machine still uses, and that every further checkpoint would therefore have.
- * The member cannot send its state, so it leaves leadership to others. If the file is damaged, the member stops for good, but
- * only once the cluster works without it: its log and its vote are sound, and its state may be the only one.
+ * Monitors a corrupt or unreadable file that the state machine still uses, and that every future checkpoint would
+ * therefore contain. While there is such a file, the member cannot send snapshots and avoids being the leader. If the
+ * file is corrupt, the member stops permanently, but only once the cluster has a majority without it. Until then it
+ * keeps running, because its log and vote are intact and it may hold the only copy of the state.
  */
 final class DamageWatch {
 
-    /** Each look reads the file. */
+    /** The number of election timeouts between checks. Checks are infrequent because each reads the file. */
     private static final int ELECTION_TIMEOUTS_PER_LOOK = 5;
 
     private final Checkpoints checkpoints;
     private final WorkingDirectory working;
     private final DiskMachine.Surroundings member;
 
-    /** Whether a look is queued or scheduled. */
+    /** Whether a check is queued or scheduled. */
     private final AtomicBoolean pending = new AtomicBoolean();
 
-    /** @param cause an {@link IOException} if the file cannot be read, which may pass */
+    /**
+     * A file that has failed its check.
+     *
+     * @param cause the error; an {@link IOException} means that the file is unreadable, which may be temporary
+     */
     private record Finding(Checkpoint checkpoint, FileList.File file, Exception cause) {}
 
     DamageWatch(Checkpoints checkpoints, WorkingDirectory working, DiskMachine.Surroundings member) {
@@ -30,7 +35,7 @@ final class DamageWatch {
         this.member = member;
     }
 
-    /** Begins to watch, unless it does already. Thread-safe. */
+    /** Starts monitoring, unless monitoring is already active. Thread-safe. */
     void begin() {
         if (pending.compareAndSet(false, true)) {
             member.worker().execute(this::look);
@@ -50,7 +55,8 @@ final class DamageWatch {
         if (suspects.lastingFault() == null) {
             member.log().error("this member leaves leadership to others: {}", text);
         }
-        // Before the others are asked: of two damaged members, at least one sees the other's warning.
+        // Publish the warning before asking the other members. If two members have corrupt files, at least one then
+        // sees the other's warning.
         suspects.setLastingFault(text);
         if (found.cause() instanceof Checkpoint.DamagedException) {
             member.others().ifMajorityWithoutThis(() -> member.worker().execute(this::stopIfDamaged));

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens, checkpoints and closes a {@link DiskStateMachine}. Invariant: its state is a snapshot plus the commands since it was
- * opened; nothing that was in the working directory before counts. Called on the applier unless stated otherwise.
+ * Opens, checkpoints and closes a {@link DiskStateMachine}. The state machine's state is always a snapshot plus the
+ * commands applied since it was opened. Earlier contents of the working directory are discarded. Methods are called on
+ * the applier thread unless stated otherwise.
  */
 public final class DiskMachine implements MachineSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -41,12 +42,15 @@ public final class DiskMachine implements MachineSnapshots {
 
     private boolean open;
 
-    /** The last pinned state that is no checkpoint. At most one is in use at a time. */
+    /** The most recent pinned state that is not a checkpoint. At most one is in use at a time. */
     private @Nullable RevocablePin pin;
 
     private volatile long fileBytes;
 
-    /** Whether an oversized checkpoint is being replaced, and whether the newest one is such a replacement. Once is enough. */
+    /**
+     * Whether an oversized checkpoint is being replaced. The next field records that the newest checkpoint is such a
+     * replacement, which is then not replaced again.
+     */
     private volatile boolean shrinking;
 
     private volatile boolean shrunk;
@@ -57,10 +61,10 @@ public final class DiskMachine implements MachineSnapshots {
     }
 
     /**
-     * What the machine needs of its member.
+     * The services that a disk-based state machine needs from its member.
      *
-     * @param stop stops the member
-     * @param worker may wait for the disk
+     * @param stop stops the member because of a storage failure
+     * @param worker a worker thread that may block on disk I/O
      */
     public record Surroundings(
             Consumer<StorageException> stop,
@@ -83,7 +87,10 @@ public final class DiskMachine implements MachineSnapshots {
         checkpoints.setWasteful(checkpoint -> keepsDeletedFiles(checkpoint) || isOversizedCopy(checkpoint));
     }
 
-    /** Tells whether a checkpoint is larger than the machine's files, as a copy of a state that has shrunk is. Thread-safe. */
+    /**
+     * Returns whether a checkpoint is larger than the state machine's current files, as happens when a copied state has
+     * since shrunk. Thread-safe.
+     */
     private boolean isOversizedCopy(Checkpoint checkpoint) {
         try {
             long copyListBytes = checkpoint.list().files().stream()
@@ -105,7 +112,7 @@ public final class DiskMachine implements MachineSnapshots {
         shrinking = false;
     }
 
-    /** Tells whether a checkpoint has files that the machine once shared and has deleted since. Thread-safe. */
+    /** Returns whether a checkpoint keeps hard links to files that the state machine has since deleted. Thread-safe. */
     private boolean keepsDeletedFiles(Checkpoint checkpoint) {
         try {
             Set<String> copies = CopyList.read(checkpoint);
@@ -143,12 +150,17 @@ public final class DiskMachine implements MachineSnapshots {
                 machine.restore(data);
             }
         } catch (StorageException e) {
-            // The node reports this cause as it is, and does not blame the application.
+            // Wrap the exception. The node reports a StorageException cause as a storage failure instead of blaming the
+            // application.
             throw new IOException(e);
         }
     }
 
-    /** @param rest holds the files' bytes if a version without checkpoints has stored the snapshot */
+    /**
+     * Fills the working directory from a checkpoint, and opens the state machine.
+     *
+     * @param rest the rest of the snapshot, which contains the files if it was stored by a version without checkpoints
+     */
     private void restoreFiles(long index, FileList list, PushbackInputStream rest)
             throws IOException, StorageException {
         int first = rest.read();
@@ -163,14 +175,15 @@ public final class DiskMachine implements MachineSnapshots {
         try {
             open();
         } catch (StorageException e) {
-            // The engine may have met a damaged file, which deserves other advice.
+            // Verify the checkpoint first. If the engine failed on a corrupt file, that error gives the operator better
+            // advice.
             checkpoint.verify();
             throw e;
         }
         fileBytes = list.totalBytes();
     }
 
-    /** Closes the machine, and replaces the content of the working directory. */
+    /** Closes the state machine, and replaces the contents of the working directory. */
     private void prepare(Filler filler) throws StorageException {
         try {
             close();
@@ -224,7 +237,10 @@ public final class DiskMachine implements MachineSnapshots {
         return checkpoint;
     }
 
-    /** While some members may be on the heap, all must compare their snapshots. */
+    /**
+     * Pins the data that a verification compares. While some members may still have on-heap state machines, the
+     * snapshot is preferred to the digest, so that all members compare the same form.
+     */
     @Override
     public Optional<StateMachine.PinnedState> pinDigest(Version required) {
         return required.covers(Version.CHECKPOINTS)
@@ -232,7 +248,10 @@ public final class DiskMachine implements MachineSnapshots {
                 : forHeap().or(this::digest);
     }
 
-    /** The state as a machine on the heap has it. If the machine lacks that and a member needs it, writing it fails. */
+    /**
+     * Pins the state in the snapshot format of an on-heap state machine. If the state machine does not support that
+     * format, returns empty, or a state that fails when written if some member needs the format.
+     */
     private Optional<StateMachine.PinnedState> forHeap() {
         Optional<StateMachine.PinnedState> snapshot = snapshot();
         OptionalLong onHeap = member.others().anyOnHeap();

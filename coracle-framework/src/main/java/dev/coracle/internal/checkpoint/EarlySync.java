@@ -6,9 +6,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Syncs the complete files of a checkpoint on another thread, so that the disk works while further files arrive. */
+/**
+ * Syncs the completed files of an incoming checkpoint on a background thread, so that the disk is busy while further
+ * files arrive.
+ */
 final class EarlySync {
-    /** The most that may wait for a sync, so that the syncs at the end of a transfer do not grow with the state. */
+    /**
+     * The maximum number of unsynced bytes. The limit keeps the final sync of a transfer from growing with the size of
+     * the state.
+     */
     static final long MOST_BYTES = 64 << 20;
 
     static final int MOST_FILES = 64;
@@ -17,22 +23,25 @@ final class EarlySync {
     private final List<FileList.File> files;
     private final Executor worker;
 
-    /** At most one task is queued. It syncs one file, so other work of its thread gets turns. */
+    /**
+     * Whether a sync task is queued. There is at most one, and it syncs a single file, so that other work on the same
+     * thread is not starved.
+     */
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    /** The number of files that may be synced. */
+    /** The number of files that are complete and may be synced. */
     private volatile int complete;
 
-    /** Where each file begins in the stream, and where the last one ends. */
+    /** The offset of each file in the stream, followed by the end offset of the last file. */
     private final long[] offsets;
 
-    /** Where the stream was when its writer last synced a partial file. */
+    /** The stream position at which the writing thread last synced a partially written file. */
     private long caughtUpAt;
 
-    /** Written while synchronized, like {@link #failure}. */
+    /** The number of files synced so far. Written while holding {@code this}, as is {@link #failure}. */
     private volatile int synced;
 
-    /** Kept, because a second sync of the file could succeed without the lost pages. */
+    /** The first sync failure. It is remembered because a second sync could succeed even though pages were lost. */
     private @Nullable IOException failure;
 
     EarlySync(FileTree tree, FileList list, Executor worker) {
@@ -45,7 +54,7 @@ final class EarlySync {
         }
     }
 
-    /** Notes how many files are complete. Does not wait. */
+    /** Records how many files are complete, and schedules their sync. Does not block. */
     void advanceTo(int count) {
         if (count > complete) {
             complete = count;
@@ -53,7 +62,9 @@ final class EarlySync {
         }
     }
 
-    /** Syncs on the writer's thread if too much waits. That slows the transfer down to the speed of the disk. */
+    /**
+     * Syncs on the calling thread if too much data is unsynced, which throttles the transfer to the speed of the disk.
+     */
     void limitBacklog(long partialBytes) throws IOException {
         long position = offsets[complete] + partialBytes;
         while (complete - synced > MOST_FILES || position - Math.max(offsets[synced], caughtUpAt) > MOST_BYTES) {
@@ -105,7 +116,7 @@ final class EarlySync {
         }
     }
 
-    /** Begins no further sync. */
+    /** Prevents further syncs from starting. */
     void cancel() {
         complete = 0;
     }

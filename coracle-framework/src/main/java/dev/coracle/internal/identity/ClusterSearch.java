@@ -39,34 +39,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether an empty directory founds a cluster or joins one, where all members have the same list of founders. It asks
- * in rounds, on the thread that starts the member. These rules hold whatever crashes, is delayed or loses its directory:
+ * Decides whether a process with an empty data directory bootstraps a new cluster or joins an existing one. All members
+ * are configured with the same list of founders (initial members). The process polls them in rounds, on the thread that
+ * starts the member. The following rules hold despite crashes, delays and lost directories:
  *
  * <ol>
- *   <li><b>No id is used twice.</b> A cluster is founded with the incarnations of the founders' directories. Only the directory
- *       with that incarnation takes a founder's id; any other joins, and so gets a new id from a majority. An incarnation is
- *       durable before it is told, so a crash costs no founder its place.
- *   <li><b>A cluster is founded only after a moment in which all founders were empty at once.</b> The first founder alone
- *       decides, after two rounds in which all gave the same incarnations. One round would not do: a founder may become a member
- *       after its answer, and another lose its directory before its own.
- *   <li><b>No earlier cluster survives that moment in a reply that is under way.</b> A directory discards the outcome of a round
- *       during which it has answered the decisive round of the first founder.
+ *   <li><b>No member ID is used twice.</b> A cluster is bootstrapped with the incarnations (directory IDs) of its
+ *       founders. Only the directory with the recorded incarnation takes a founder's ID. Any other directory joins, and
+ *       so gets a new ID from a majority. An incarnation is made durable before it is reported, so a founder that
+ *       crashes keeps its place.
+ *   <li><b>A cluster is bootstrapped only if all founders were empty at the same time.</b> The first founder alone
+ *       decides, after two rounds in which all founders reported the same incarnations. One round is not enough: one
+ *       founder could become a member after responding, and another could lose its directory before responding.
+ *   <li><b>A delayed response cannot revive an earlier cluster.</b> A process discards the result of its own round if,
+ *       during that round, it responded to the first founder's decisive round.
  * </ol>
  *
- * <p>If all founders lose their directories, only later members know of the cluster. They prevent a second one if they answer
- * under the names of later pods, or call a founder during the request timeout that lies between the two rounds.
+ * <p>If all founders lose their directories, only members that joined later know of the cluster. Those members prevent
+ * a second cluster if they respond at the addresses of later StatefulSet pods, or if they call a founder during the
+ * request timeout that separates the two rounds.
  */
 public final class ClusterSearch implements AutoCloseable {
-    /** What the directory is to do, provided that {@link #decide} agrees. */
+    /** The action that the process should take, provided that {@link #decide} then returns true. */
     public sealed interface Outcome {
         /**
-         * Become one of a cluster's initial members.
+         * The decision to become one of a cluster's initial members.
          *
-         * @param incarnations in the order of {@code members}
+         * @param incarnations the incarnations of the initial members, in the order of {@code members}
          */
         record Found(long clusterId, List<Member> members, List<Long> incarnations) implements Outcome {}
 
-        /** Ask these members for an id. */
+        /** The decision to join an existing cluster through the members at these addresses. */
         record Join(List<String> addresses) implements Outcome {}
     }
 
@@ -77,10 +80,16 @@ public final class ClusterSearch implements AutoCloseable {
     private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** The address of a StatefulSet's first pod. The groups are what precedes and what follows the ordinal. */
+    /**
+     * Matches the address of a StatefulSet's first pod. The two capturing groups are the text before and after the
+     * ordinal.
+     */
     private static final Pattern FIRST_POD = Pattern.compile("([^.:]+-)0([.:].*)");
 
-    /** With three founders, this covers nine members. */
+    /**
+     * The number of pods beyond the founders that are probed. With three founders, this covers a cluster of nine
+     * members.
+     */
     private static final int LATER_PODS = 6;
 
     private final Settings<?, ?, ?> settings;
@@ -92,10 +101,13 @@ public final class ClusterSearch implements AutoCloseable {
     private final Network network;
     private final Caller caller;
 
-    /** The port's promises before the latest round. */
+    /** The number of decisive requests that this process had responded to when its latest round started. */
     private long promises;
 
-    /** The founders, if every round since {@link #emptySinceNanos} has found all of them empty; otherwise empty. */
+    /**
+     * The founders, if every round since {@link #emptySinceNanos} has found all of their directories empty. Otherwise
+     * an empty list.
+     */
     private List<Founder> emptyFounders = List.of();
 
     private long emptySinceNanos;
@@ -103,7 +115,7 @@ public final class ClusterSearch implements AutoCloseable {
     private String loggedStatus = "";
     private long loggedNanos;
 
-    /** Opens the port. The directory must be empty. */
+    /** Opens the Raft port for the search. The data directory must be empty. */
     public ClusterSearch(
             Settings<?, ?, ?> settings,
             World world,
@@ -123,7 +135,7 @@ public final class ClusterSearch implements AutoCloseable {
         port = new WaitingPort(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
         network = bind(directory.promisedIncarnation());
         try {
-            // Only a started transport reads handshakes, which show who calls.
+            // Start the transport, because only a started transport reads handshakes, which reveal who is calling.
             network.transport().start(port);
             caller = world.networks().caller(settings.channelCredentials, settings.kind);
         } catch (RuntimeException | Error e) {
@@ -132,7 +144,10 @@ public final class ClusterSearch implements AutoCloseable {
         }
     }
 
-    /** Where the next pods would listen, if the founders are named as the first pods of a StatefulSet. */
+    /**
+     * Returns the addresses of the pods that would follow the founders, if the founders are named like the first pods
+     * of a StatefulSet. Otherwise returns an empty list.
+     */
     static List<String> laterPods(List<String> founders) {
         Matcher first = FIRST_POD.matcher(founders.get(0));
         if (!first.matches()) {
@@ -145,7 +160,10 @@ public final class ClusterSearch implements AutoCloseable {
         return founders.containsAll(pods.subList(0, count)) ? pods.subList(count, pods.size()) : List.of();
     }
 
-    /** The incarnation stands in for the id of a cluster, so that the transport refuses the calls of every real one. */
+    /**
+     * Binds the Raft port. The incarnation serves as a dummy cluster ID, so that the transport refuses calls from every
+     * real cluster.
+     */
     private Network bind(long incarnation) throws StartException {
         try {
             return world.networks()
@@ -174,7 +192,7 @@ public final class ClusterSearch implements AutoCloseable {
         }
     }
 
-    /** Asks until there is something to do. */
+    /** Polls the other addresses until it is clear whether to bootstrap or to join. Blocks the calling thread. */
     public Outcome next() throws StartException {
         while (true) {
             if (!status.isEmpty()) {
@@ -192,12 +210,18 @@ public final class ClusterSearch implements AutoCloseable {
         }
     }
 
-    /** Returns whether the latest outcome still holds. If so, the directory is no longer reported as empty. */
+    /**
+     * Commits to the latest outcome, and returns false if that outcome is no longer valid. After a successful call, the
+     * directory is no longer reported as empty.
+     */
     public boolean decide() {
         return port.decide(promises);
     }
 
-    /** Reports what the search waits for: in the log, to callers, and in the error if it is interrupted. */
+    /**
+     * Records what the search is waiting for. The status is logged, reported to callers, and included in the error if
+     * the start is interrupted.
+     */
     public void waitFor(String what) {
         status = "it waits for " + what;
         port.setStatus(status);

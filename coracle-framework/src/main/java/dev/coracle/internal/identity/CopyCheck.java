@@ -20,26 +20,30 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects copied data directories. Two members that run on copies of one directory, or one that resumes from an older
- * copy, would contradict the original's votes and acknowledgements.
+ * Detects members that run on a copy of a data directory. Two members on copies of one directory, or a member that
+ * resumes from an older copy, would contradict the original's votes and acknowledgments.
  *
- * <p>This member remembers the last admitted start of each peer. If a caller's history lacks that start, its directory
- * is an older copy, or the original has since started elsewhere. If the history has it, the directory is still a copy
- * as long as the original replies. A remembered start that is older than the whole history proves nothing. None of this
- * is persisted, so that a whole cluster can be restored from copies taken at one moment.
+ * <p>Each directory keeps a history of its starts, and this member remembers the last admitted start of each peer. If a
+ * caller's history lacks that start, the caller's directory is an older copy, or the original has since started
+ * elsewhere. If the history has that start, the caller is still a copy if the original responds too. A remembered start
+ * that is older than the whole history proves nothing. The remembered starts are not persisted, so that a whole cluster
+ * can be restored from copies taken at the same time.
  *
- * <p>Two cases go undetected: an older copy while all members that remember it are down, and a copy taken since the
- * last start. In the second case, the leader finds the log shorter than was acknowledged.
+ * <p>Two cases are not detected here: an older copy that starts while all members that remember it are down, and a copy
+ * taken since the last start. In the second case, the leader notices that the log is shorter than was acknowledged.
  */
 public final class CopyCheck {
-    /** How many election timeouts a duplicate may appear to run. Connections of dead processes close sooner. */
+    /**
+     * The number of election timeouts for which a peer may report a duplicate of this member before this member stops.
+     * The connections of a dead process close sooner than that.
+     */
     private static final int GRACE_ELECTION_TIMEOUTS = 30;
 
     private static final int MAX_KNOWN = 1_000;
 
     /**
-     * A process of a peer, identified by its start. An older version, a member in memory, or one that could not record
-     * its start has the start 0, and is identified by its address.
+     * One run of a peer's process, identified by its start ID. The ID is 0 for older versions, in-memory members, and
+     * members that could not record their start. Such runs are identified by their address.
      */
     private record Run(long start, String address) {
         boolean is(@Nullable Run other) {
@@ -48,9 +52,9 @@ public final class CopyCheck {
     }
 
     /**
-     * The admitted processes of a peer.
+     * The runs of one peer that this member has admitted.
      *
-     * @param recorded the last one that had a start, if any had
+     * @param recorded the last run that had a start ID, if there was one
      */
     private record Known(Run current, @Nullable Run previous, Run recorded) {}
 
@@ -60,7 +64,10 @@ public final class CopyCheck {
     private final World.Worker worker;
     private final Timing timing;
 
-    /** By member id. Bounded by evicting the oldest entry, since any caller may claim any id. Guarded by this. */
+    /**
+     * The admitted runs of each peer, by member ID. The oldest entry is evicted to bound the map, since any caller may
+     * claim any ID. Guarded by {@code this}.
+     */
     private final Map<Long, Known> known = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -70,7 +77,9 @@ public final class CopyCheck {
         }
     };
 
-    /** The members that report another process running on a copy of this directory. Guarded by this. */
+    /**
+     * The members that report another process running on a copy of this member's directory. Guarded by {@code this}.
+     */
     private final Set<Long> objecting = new HashSet<>();
 
     public CopyCheck(
@@ -87,7 +96,8 @@ public final class CopyCheck {
         List<Long> starts = caller.starts();
         Run run = new Run(starts.isEmpty() ? 0 : starts.get(starts.size() - 1), caller.address());
         Known peer = known.get(caller.node());
-        // If the previously admitted process is still running, it is the original and its successor a clone.
+        // Admit the previous run again if it reconnects: it is still running, so it is the original and its successor
+        // is the copy.
         if (peer == null || run.is(peer.previous)) {
             known.put(caller.node(), new Known(run, null, run));
         } else if (!run.is(peer.current)) {
@@ -104,14 +114,15 @@ public final class CopyCheck {
                         Ids.nameOf(caller.node()) + " runs already, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
-            // A process that has lost its address to this one has ended.
+            // Forget a run without a start ID whose address the caller has taken over, because that process must have
+            // ended.
             Run previous = peer.current.start == 0 && peer.current.address.equals(run.address) ? null : peer.current;
             known.put(caller.node(), new Known(run, previous, run.start == 0 ? last : run));
         }
         return Verdict.ACCEPTED;
     }
 
-    /** Handles this member's admission by a peer. */
+    /** Called when a peer has admitted this member, which withdraws any objection by that peer. */
     public void connected(long peer) {
         synchronized (this) {
             objecting.remove(peer);
@@ -139,7 +150,7 @@ public final class CopyCheck {
         return objecting.contains(peer);
     }
 
-    /** Stops this member if the peer still objects and is reachable. */
+    /** Stops this member if the peer is reachable and still reports a duplicate. */
     private void recheck(long peer, String text) {
         String address = contacts.addressOf(peer);
         if (address == null || !isObjecting(peer)) {

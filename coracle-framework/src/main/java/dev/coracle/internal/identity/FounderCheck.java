@@ -25,12 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a founder that created a second cluster because its directory was emptied, once the first cluster calls it.
- * This is recorded in the directory, so a restart does not bring the second cluster back.
+ * Detects a founder (initial member) that has bootstrapped a second cluster because its data directory was emptied, and
+ * stops it when the original cluster calls. The stop is recorded in the directory, so a restart does not bring the
+ * second cluster back.
  *
- * <p>An unrelated cluster may also call a reused address, so the member stops only if all evidence fits an emptied
- * founder, and warns otherwise. A new single-member cluster with the name and address of an older one fits as well;
- * only the operator can resolve that, with {@code RaftBuilder.ignoreCluster}.
+ * <p>An unrelated cluster may also call a reused address. The member therefore stops only if all evidence fits an
+ * emptied founder, and otherwise logs a warning. A new single-member cluster with the name and address of an older one
+ * also fits the evidence. Only the operator can resolve that case, with {@code RaftBuilder.ignoreCluster}.
  */
 public final class FounderCheck {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -45,13 +46,21 @@ public final class FounderCheck {
     private final BooleanSupplier alwaysAlone;
     private final Consumer<StopReason> stop;
 
-    /** By the other cluster's id. */
+    /** One warning for each other cluster that has called, by that cluster's ID. */
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
 
-    /** Whether a call is deferred until the log is replayed. One suffices for a stop. Confined to the worker. */
+    /**
+     * Whether a call is being deferred until the log has been replayed. Only one is kept, since one is enough to stop
+     * the member. Accessed only by the worker thread.
+     */
     private boolean callDeferred;
 
-    /** @param alwaysAlone whether the cluster never had another member; valid once the log is {@code replayed} */
+    /**
+     * Creates the check for one member.
+     *
+     * @param alwaysAlone tells whether the cluster has never had another member; valid only once {@code replayed}
+     *     returns true
+     */
     public FounderCheck(
             Settings<?, ?, ?> settings,
             DataDirectory directory,
@@ -69,7 +78,10 @@ public final class FounderCheck {
         this.stop = stop;
     }
 
-    /** Refuses to start a founder that another cluster has stopped, unless the settings release it permanently. */
+    /**
+     * Refuses to start a founder that was stopped by a call from another cluster. If the settings say to ignore that
+     * cluster, the block is removed permanently instead.
+     */
     public static void requireReleased(Settings<?, ?, ?> settings, DataDirectory directory)
             throws StartException, StorageException {
         String other = directory.stoppedBy();
@@ -93,14 +105,17 @@ public final class FounderCheck {
                 + other + "\"";
     }
 
-    /** Warnings for the operator. */
+    /** Returns a warning for each other cluster that has mistaken this member for one of its own. */
     public List<String> warnings() {
         synchronized (warnings) {
             return List.copyOf(warnings.values());
         }
     }
 
-    /** Handles a call from another cluster that expects its member here. Called on the worker, for each attempt. */
+    /**
+     * Handles a call from another cluster that expects one of its own members at this address. Called on the worker
+     * thread for each connection attempt.
+     */
     public void calledBy(Handshake caller) {
         ClusterFile file = directory.member();
         if (!mayMeanThisMember(caller, file)) {
@@ -126,7 +141,10 @@ public final class FounderCheck {
         }
     }
 
-    /** Defers a call until the log shows whether any member has joined: the other cluster may not call again. */
+    /**
+     * Defers handling a call until the replayed log shows whether any member has joined. The call is kept because the
+     * other cluster may not call again.
+     */
     private void defer(Handshake caller) {
         if (!callDeferred) {
             callDeferred = true;
@@ -139,7 +157,10 @@ public final class FounderCheck {
         }
     }
 
-    /** A founder had a different id if it was restored from a backup, or had rejoined after an earlier data loss. */
+    /**
+     * Returns whether the caller may have intended to reach this member. The IDs need not match: a founder had a
+     * different ID if it was restored from a backup, or had rejoined after an earlier data loss.
+     */
     private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
         return caller.receiver() == file.id()
                 || (directory.isFounder()
@@ -155,7 +176,10 @@ public final class FounderCheck {
                         .anyMatch(first -> first.equals(settings.raftAddress) || first.equals(file.address()));
     }
 
-    /** Older versions send no cluster name, so an empty name counts as a match. */
+    /**
+     * Returns whether the caller may belong to the cluster that this founder originally bootstrapped. An empty cluster
+     * name counts as a match, because older versions send none.
+     */
     private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
         return caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))

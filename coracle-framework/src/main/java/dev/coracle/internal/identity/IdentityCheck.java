@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other initial members to confirm that this node's id belongs to its data directory. The node participates
- * only after a majority of them confirm. Any two majorities share a member, which remembers the first directory and
- * refuses a second one, so a node whose directory was emptied cannot vote twice in a term.
+ * Asks the other initial members to confirm that this node's ID belongs to its data directory. The node participates in
+ * Raft only after a majority of them have confirmed. Any two majorities share a member, which remembers the first
+ * directory and refuses a second one. A node whose directory was emptied therefore cannot vote twice in a term.
  */
 public final class IdentityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -44,7 +44,7 @@ public final class IdentityCheck {
     private final List<Member> others;
     private final int needed;
 
-    /** Changed on the worker, and read by any thread. */
+    /** The members that have confirmed this node's identity. Modified by the worker thread and read by any thread. */
     private final Set<Long> agreed = ConcurrentHashMap.newKeySet();
 
     private final CompletableFuture<Done> confirmed = new CompletableFuture<>();
@@ -71,17 +71,23 @@ public final class IdentityCheck {
         return check;
     }
 
-    /** Completes when a majority has confirmed; fails with a {@link StartException} if a member refuses. */
+    /**
+     * Returns a future that completes when a majority has confirmed, or fails with a {@link StartException} if a member
+     * refuses.
+     */
     public CompletableFuture<Done> confirmed() {
         return confirmed;
     }
 
-    /** Completes when the first call to each member has ended, or with {@link #confirmed}. */
+    /**
+     * Returns a future that completes when the first call to each member has ended, or when {@link #confirmed}
+     * completes if that is earlier.
+     */
     public CompletableFuture<Done> firstRound() {
         return firstRound;
     }
 
-    /** Tells whom the node waits for. Any thread may call it. */
+    /** Returns a message that lists the members whose confirmation is still missing. May be called from any thread. */
     public String progress() {
         if (confirmed.isDone()) {
             return "the member is still starting";
@@ -115,7 +121,8 @@ public final class IdentityCheck {
     private void onReply(Member member, byte[] reply, @Nullable Throwable error) {
         pendingCalls--;
         if (error == null) {
-            // A stale name may lead to another member, which must not count twice. Older ones do not say who they are.
+            // Check the responder's ID, because a stale host name may lead to another member, which must not count
+            // twice. Older versions send no ID.
             if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
                 agreed.add(member.id());
             }

@@ -26,7 +26,7 @@ import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
 import java.util.function.Function;
 
-/** Decides which nodes and clients may talk to this member. */
+/** Decides which nodes and clients may connect to this member and call it. */
 public final class PeerAdmission implements Admission {
     private final long id;
     private final Settings<?, ?, ?> settings;
@@ -95,8 +95,8 @@ public final class PeerAdmission implements Admission {
     }
 
     /**
-     * Records a caller's address. A lagging node may not know the leader or its new address yet, and could not reply
-     * otherwise.
+     * Records the address in a caller's handshake. Otherwise a lagging node, which may not know the leader or its new
+     * address yet, could not respond.
      */
     private void learnAddress(Handshake handshake) {
         String address = handshake.address();
@@ -131,7 +131,7 @@ public final class PeerAdmission implements Admission {
     }
 
     /**
-     * Checks a node's certificate against its id and known address.
+     * Checks a node's certificate against the node's ID and known address.
      *
      * @param address the address that the node claims, used if the membership has none for it
      */
@@ -161,7 +161,9 @@ public final class PeerAdmission implements Admission {
         return directory.member().confirmed().getOrDefault(other, 0L);
     }
 
-    /** Tells an empty directory that there is a cluster. */
+    /**
+     * Responds to a {@code PRESENCE} call, which tells a process with an empty directory that a cluster already exists.
+     */
     public void tellPresence(CallHandler.Responder responder) {
         ClusterFile file = directory.member();
         if (file.dialect() == Dialect.NATIVE) {
@@ -175,7 +177,7 @@ public final class PeerAdmission implements Admission {
         }
     }
 
-    /** Confirms a node's identity, after durably recording that its id is accepted with this incarnation only. */
+    /** Confirms a node's identity, after durably recording that the node's ID is valid only with this incarnation. */
     public void confirm(Identity other, CallHandler.Responder responder) {
         ClusterFile file = directory.member();
         MemberTable table = replica.membership().table();

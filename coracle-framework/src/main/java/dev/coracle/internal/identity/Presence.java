@@ -10,12 +10,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** What is at an address: the reply to {@link CallKind#PRESENCE}, or the reason why there is none. */
+/**
+ * The result of probing an address during bootstrap: the response to {@link CallKind#PRESENCE}, or the reason why there
+ * is none.
+ */
 sealed interface Presence {
     int EMPTY = 1;
     int MEMBER = 2;
 
-    /** The name of the cluster and the addresses that a process was started with. */
+    /** The cluster name and the seed addresses that a process was started with. */
     record Configuration(String clusterName, List<String> addresses) {
         void write(ByteWriter out) {
             writeTexts(out.text(clusterName), addresses);
@@ -26,15 +29,18 @@ sealed interface Presence {
         }
     }
 
-    /** One of the directories that a cluster is founded with. Its id is its position in the list, counted from 1. */
+    /**
+     * The address and directory ID of one of a cluster's initial members. The member's ID is its position in the list
+     * of founders, starting at 1.
+     */
     record Founder(String address, long incarnation) {}
 
     /**
-     * A process whose directory holds no member.
+     * The response of a process whose data directory holds no member.
      *
-     * @param address where the others are meant to reach it
-     * @param incarnation identifies its directory
-     * @param objection why it knows that a cluster exists; empty if it does not
+     * @param address the process's advertised address
+     * @param incarnation the ID of the process's data directory
+     * @param objection the reason why the process believes that a cluster already exists, or empty if it has none
      */
     record Empty(Configuration configuration, String address, long incarnation, String objection) implements Presence {
         byte[] encode() {
@@ -45,11 +51,11 @@ sealed interface Presence {
     }
 
     /**
-     * A member of a cluster.
+     * The response of a process that is a member of a cluster.
      *
      * @param peers the last known addresses of the members
-     * @param founders those that the cluster was founded with; empty unless this member is among them
-     * @param removed the ids of the last members that were removed; empty if its version does not say
+     * @param founders the cluster's initial members; empty unless the responding member is one of them
+     * @param removed the IDs of the most recently removed members; empty if the responder's version does not send them
      */
     record InCluster(
             Configuration configuration, long clusterId, List<String> peers, List<Founder> founders, List<Long> removed)
@@ -85,13 +91,13 @@ sealed interface Presence {
         }
     }
 
-    /** A member of a version that does not know the call. */
+    /** The result for a member whose version does not support the {@code PRESENCE} call. */
     record OlderMember() implements Presence {}
 
-    /** No usable reply. */
+    /** The result for an address that gave no usable response. */
     record Unknown(String reason) implements Presence {}
 
-    /** Ignores trailing bytes, which later versions may add. */
+    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
     static Presence decode(byte[] reply) throws MalformedException {
         ByteReader in = new ByteReader(reply);
         int type = in.int8("type");

@@ -9,15 +9,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks the founders at a start whether this member was removed while it was down, so that it can join again in the same start. */
+/**
+ * Asks the founders at startup whether this member was removed while it was down, so that it can rejoin without another
+ * restart.
+ */
 public final class RemovalCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private RemovalCheck() {}
 
     /**
-     * Completes with the first answer from the member's cluster, or with false if there is none. A removal that is reported is
-     * committed. One that is missed stops the member later, and the next start finds it.
+     * Asks whether this member was removed. The future completes with the first response from the member's cluster, or
+     * with false if there is none. A reported removal is always committed. A removal that this check misses stops the
+     * member later, and is detected at the next start.
      */
     public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterFile member) {
         CompletableFuture<Boolean> removed = new CompletableFuture<>();

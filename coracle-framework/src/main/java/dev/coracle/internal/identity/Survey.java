@@ -13,18 +13,21 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What one round of a {@link ClusterSearch} has found.
+ * The responses that one round of a {@link ClusterSearch} has collected.
  *
- * @param self the directory that asked
- * @param ignoredCluster the id of a cluster that the operator has declared unrelated, or 0
- * @param answers by address; there is one for each founder, also if that is {@code self}
+ * @param self the state of the local process, which asked
+ * @param ignoredCluster the ID of a cluster that the operator has declared unrelated, or 0
+ * @param answers the responses by address; includes every founder, even {@code self}
  */
 record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
     private List<String> founders() {
         return self.configuration().addresses();
     }
 
-    /** A name may lead to a stranger for a while, so a member counts only if it knows one of the configured addresses. */
+    /**
+     * Returns whether a responding member belongs to the cluster that this process is configured for. The member must
+     * know one of the configured addresses, because a host name may temporarily resolve to an unrelated process.
+     */
     boolean isOurs(InCluster member) {
         return member.clusterId() != ignoredCluster
                 && member.configuration()
@@ -34,7 +37,7 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
                         .anyMatch(address -> founders().contains(address) || address.equals(self.address()));
     }
 
-    /** The members of this cluster that answered, by address. */
+    /** Returns the responses from members of this cluster, by address. */
     Map<String, InCluster> members() {
         Map<String, InCluster> members = new LinkedHashMap<>();
         answers.forEach((address, answer) -> {
@@ -45,7 +48,7 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
         return members;
     }
 
-    /** The addresses of {@link #members}, by the ids of their clusters in hexadecimal. */
+    /** Returns the addresses of the responding {@link #members}, grouped by their hexadecimal cluster ID. */
     Map<String, List<String>> clusters() {
         Map<String, List<String>> clusters = new LinkedHashMap<>();
         members()
@@ -56,8 +59,9 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
     }
 
     /**
-     * Where to ask for an id. An address that only a caller has named is not trusted with that. Older members are the last
-     * choice: they do not say which cluster they are in, and one that was emptied may have begun its own.
+     * Returns the addresses through which to join. An address that was learned only from a caller is not trusted for
+     * this. Members of older versions are the last resort, because they do not report their cluster, and an emptied one
+     * may have bootstrapped its own.
      */
     List<String> joinAddresses(Collection<String> laterPods) {
         List<String> known = members().keySet().stream()
@@ -70,7 +74,7 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
                 : known;
     }
 
-    /** Why no cluster may be founded, one text for each address. */
+    /** Returns the reasons why no cluster may be bootstrapped yet, with one message per address. */
     List<String> obstacles(Collection<String> suspects) {
         List<String> obstacles = new ArrayList<>();
         answers.forEach((address, answer) -> {
@@ -106,7 +110,7 @@ record Survey(Empty self, long ignoredCluster, Map<String, Presence> answers) {
         return empty.objection();
     }
 
-    /** The founders that are empty. */
+    /** Returns the founders that reported an empty data directory. */
     List<Founder> emptyFounders() {
         List<Founder> empties = new ArrayList<>();
         for (String address : founders()) {

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Serves the port of an empty directory during its {@link ClusterSearch}: says that the directory is empty, and notes the
- * members that call because they expect one of their own here. Thread-safe.
+ * Serves the Raft port while a process with an empty data directory runs its {@link ClusterSearch}. It reports that the
+ * directory is empty, and records callers that expect a member of their cluster at this address. Thread-safe.
  */
 final class WaitingPort implements Admission, CallHandler, TransportListener, Transport.Inbound {
     private static final int MAX_ADDRESSES = 64;
@@ -34,15 +34,18 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
     private final Function<Connection, CertificateRoles> roles;
 
     /**
-     * Addresses besides the founders' at which a member of this cluster may be. No cluster is founded until each has answered
-     * that there is none. This and the fields below are guarded by this.
+     * Addresses, other than the founders', at which a member of this cluster may be running. No cluster is bootstrapped
+     * until each has responded that it has no such member. This field and those below are guarded by {@code this}.
      */
     private final Set<String> suspects = new LinkedHashSet<>();
 
-    /** The addresses of other clusters' members, whose calls mean nothing. */
+    /** The addresses of members of unrelated clusters, whose calls are ignored. */
     private final Set<String> strangers = new HashSet<>();
 
-    /** How often this directory has given the answer that may found a cluster. */
+    /**
+     * The number of decisive requests that this process has responded to. Each such response may allow the first
+     * founder to bootstrap a cluster.
+     */
     private long promises;
 
     private boolean decided;
@@ -75,13 +78,16 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
         return promises;
     }
 
-    /** Stops answering as empty, unless there were more {@link #promises} than given. Returns whether it did. */
+    /**
+     * Stops reporting the directory as available for bootstrap, provided that {@link #promises} still has the expected
+     * value. Returns whether it did so.
+     */
     synchronized boolean decide(long expectedPromises) {
         decided = promises == expectedPromises;
         return decided;
     }
 
-    /** Sets what callers are told of the wait. */
+    /** Sets the status message that tells callers what this process is waiting for. */
     synchronized void setStatus(String text) {
         status = text;
     }
@@ -110,7 +116,7 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
     @Override
     public synchronized void handle(long from, int kind, byte[] request, Responder responder) {
         if (kind != CallKind.PRESENCE.number()) {
-            // Not a refusal, which callers would take for the final word of a member.
+            // Fail like a broken connection. Callers would treat a refusal as a member's final decision.
             responder.unknown("no member yet, " + status);
             return;
         }
@@ -157,7 +163,7 @@ final class WaitingPort implements Admission, CallHandler, TransportListener, Tr
         return settings.certificateRoles ? roles.apply(connection).mayCall(CallKind.of(kind)) : Verdict.ACCEPTED;
     }
 
-    // No stream is admitted and none is opened, so there is nothing to do with messages.
+    // No Raft streams are open on this port, so the message callbacks do nothing.
 
     @Override
     public boolean offer(long group, Message message) {
