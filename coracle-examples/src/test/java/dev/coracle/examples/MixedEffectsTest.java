@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Four hosts of the newest release and of this version run two groups with effects and three replicas. Each version leads the
+ * Four hosts of a release and of this version run two groups with effects and three replicas. Each version leads the
  * catalogue and each group, and sends the other its messages, a replica with pending effects, and a backup. Then all hosts are upgraded,
  * and go back to the release, which finishes what is pending.
  */
@@ -124,7 +124,7 @@ class MixedEffectsTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.server.testing.Released#newest")
+    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewestWithPlacement")
     void eachVersionLeadsEffectsAndMovesAndTheWayBackStaysOpen(Path version) throws Exception {
         process = Released.start(version, TillParticipant.class);
         released = Side.in(process);

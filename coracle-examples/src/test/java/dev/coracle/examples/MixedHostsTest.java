@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Hosts of the newest release and of this version share a cluster. Each version founds it and so leads the catalogue, leads all groups,
+ * Hosts of a release and of this version share a cluster. Each version founds it and so leads the catalogue, leads all groups,
  * sends snapshots to the other, serves the other's clients, continues on its directories, and restores its backups.
  */
 @Tag("long")
@@ -62,7 +62,7 @@ class MixedHostsTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.server.testing.Released#newest")
+    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewestWithPlacement")
     void eachVersionServesTheOther(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 /** The released versions in {@code shared/released}: a folder each, with directories that its members wrote. */
 public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
-    private static final List<String> ORDER = List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711");
+    private static final List<String> ORDER =
+            List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711", "9e2ff4b3");
 
     private Released() {}
 
@@ -43,6 +44,14 @@ public final class Released {
     public static List<Path> newest() throws IOException {
         List<Path> versions = versions();
         return versions.subList(Math.max(0, versions.size() - 1), versions.size());
+    }
+
+    /**
+     * Returns release 4d560711 and the newest release. Only 4d560711 has effects and placement without level 8, so only its hosts
+     * exercise the fallbacks for that combination.
+     */
+    public static List<Path> oldestAndNewestWithPlacement() throws IOException {
+        return oldestAndNewest(versionsWith("placed.tar.gz"));
     }
 
     /** For what the first version, which knows the fewest calls and formats, does differently. */
