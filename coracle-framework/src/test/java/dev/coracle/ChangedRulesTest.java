@@ -133,11 +133,11 @@ class ChangedRulesTest {
                 .propose("emit a")
                 .join();
         assertThat(client.effects("buyer").status().join().recorded()).isFalse();
-        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).doesNotContain("format=6");
+        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).doesNotContain("format=7");
 
         hosts.start(4, emittingSince(9, hosts.alone(4).members(founders)));
         until("the switch", () -> client.effects("buyer").status().join().recorded());
-        assertThat(Files.readString(hosts.directory(4).resolve("cluster"))).contains("format=6");
+        assertThat(Files.readString(hosts.directory(4).resolve("cluster"))).contains("format=7");
     }
 
     @Test

@@ -325,7 +325,7 @@ class EffectsTest {
         raft.snapshot().join();
         raft.close();
 
-        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=6", "lowest-level=8");
+        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=7", "lowest-level=9");
         assertThat(start(builder("a", new Journal()))
                         .propose("b", Once.key("k"))
                         .join())

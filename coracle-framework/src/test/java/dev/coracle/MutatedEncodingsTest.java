@@ -154,7 +154,7 @@ class MutatedEncodingsTest {
                 new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5),
                 new Version(3, 2),
                 "application:a.b=c",
-                3);
+                new ClusterFile.Founding(3, 9));
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
         Path file = directory.resolve(ClusterFile.NAME);

@@ -182,7 +182,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
                         ? "; this copy's events, timers and messages wait for --release"
                         : status.publishersHeld() ? "; publishers wait for --release" : "")
                 + (status.active() && !status.recorded()
-                        ? "; changed rules are not detected before `cluster require --level 8`"
+                        ? "; changed rules are not detected before `cluster require --level 9`"
                         : ""));
         for (EffectsStatus.Backlog backlog : status.backlogs()) {
             lines.accept((backlog.kind() == EffectsStatus.Kind.EVENTS ? "events of " : "messages to ") + backlog.name()

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  *
  * @param term the term of the log entry whose command caused the effect
  * @param index the index of that log entry
- * @param position orders the events of one command, and likewise its messages
+ * @param position orders the events of one command, and likewise its messages to one group
  */
 public record EffectId(long term, long index, int position) implements Comparable<EffectId> {
     /** A sentinel ID that is less than the ID of any effect. */

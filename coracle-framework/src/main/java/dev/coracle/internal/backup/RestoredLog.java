@@ -125,7 +125,7 @@ public record RestoredLog(
                         ClusterFile.Past.NONE,
                         Version.NONE,
                         runs,
-                        0)
+                        ClusterFile.Founding.NONE)
                 .inNewCluster(clusterId);
     }
 }

@@ -44,8 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param past the former members; only for raft-rs's dialect, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
  * @param kind what the cluster runs; {@link Kinds#NONE} if an older version wrote the file last
- * @param newFounders the number of the cluster's founders, if this node was one, and only level 8 or later has ever written the file;
- *     otherwise 0. Earlier levels drop it
+ * @param founding how this node bootstrapped the cluster
  */
 public record ClusterFile(
         Dialect dialect,
@@ -61,7 +60,23 @@ public record ClusterFile(
         Past past,
         Version floor,
         String kind,
-        int newFounders) {
+        Founding founding) {
+    /**
+     * Shows that a cluster is new, so that it may require a level without an operator. An older release drops the keys that it does not
+     * know when it rewrites the file.
+     *
+     * @param founders the number of initial members; 0 if this node was not one of them, or if a release below level 8 wrote the file
+     * @param level the lowest level of any release that wrote the file
+     */
+    public record Founding(int founders, int level) {
+        public static final Founding NONE = of(0);
+
+        /** Returns the founding by a release of level 8, which stores and reports no level. */
+        public static Founding of(int founders) {
+            return new Founding(founders, Version.RECORDED_EFFECTS.level());
+        }
+    }
+
     /**
      * The record of former members.
      *
@@ -93,12 +108,11 @@ public record ClusterFile(
     private static final String TEMPORARY = NAME + ".tmp";
 
     /**
-     * Format 2 is written only with a floor. It keeps out the releases that would not check the floor. Format 3 is the same
-     * for a floor with checkpoints, and keeps out the tools that would back them up without their files. Format 4
-     * is for a floor from level 5 on, which says in {@code on-disk} whether it includes checkpoints. Format 5 is the
-     * same from level 6 on, and keeps out the tools of level 5. Format 6 does that from level 8 on.
+     * The highest format. A floor is written in a format that keeps out the releases and tools that would ignore the floor or misread the
+     * directory: 2 for level 3, 3 for checkpoints, 4 for level 5 (which adds {@code on-disk}), 5 for levels 6 and 7, 6 for level 8, and 7
+     * for level 9.
      */
-    private static final int FORMAT = 6;
+    private static final int FORMAT = 7;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -151,7 +165,7 @@ public record ClusterFile(
                 past,
                 floor.max(version),
                 kind,
-                newFounders);
+                founding);
     }
 
     public ClusterFile withKind(String newKind) {
@@ -169,7 +183,7 @@ public record ClusterFile(
                 past,
                 floor,
                 newKind,
-                newFounders);
+                founding);
     }
 
     /** Returns a copy in which this node is the only member of a new cluster. */
@@ -190,7 +204,7 @@ public record ClusterFile(
                 past,
                 floor,
                 kind,
-                0);
+                Founding.NONE);
     }
 
     /** Returns a copy with new values for the fields that can change within one cluster. */
@@ -214,7 +228,7 @@ public record ClusterFile(
                 newPast,
                 floor,
                 kind,
-                newFounders);
+                founding);
     }
 
     /** Reads a directory's cluster file; returns null if there is none. */
@@ -258,8 +272,11 @@ public record ClusterFile(
 
     /** The lowest format that holds the floor. Versions below the floor refuse it, and ask for a newer one. */
     private int format() {
+        if (floor.covers(Version.NORMALIZED_EFFECTS)) {
+            return FORMAT;
+        }
         if (floor.isFlagged()) {
-            return floor.covers(Version.RECORDED_EFFECTS) ? FORMAT : floor.covers(Version.EFFECTS) ? 5 : 4;
+            return floor.covers(Version.RECORDED_EFFECTS) ? 6 : floor.covers(Version.EFFECTS) ? 5 : 4;
         }
         return floor.isNone() ? 1 : floor.onDisk() ? 3 : 2;
     }
@@ -294,8 +311,11 @@ public record ClusterFile(
         if (!kind.isEmpty()) {
             line(text, "kind", kind);
         }
-        if (newFounders > 0) {
-            line(text, "new-founders", Integer.toString(newFounders));
+        if (founding.founders() > 0) {
+            line(text, "new-founders", Integer.toString(founding.founders()));
+            if (founding.level() > Founding.NONE.level()) {
+                line(text, "founder-level", Integer.toString(founding.level()));
+            }
         }
         if (!past.removed().isEmpty()) {
             line(
@@ -372,10 +392,18 @@ public record ClusterFile(
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
                     format.equals("1") ? Version.NONE : floor(path, values),
                     values.getOrDefault("kind", Kinds.NONE),
-                    Integer.parseInt(values.getOrDefault("new-founders", "0")));
+                    founding(values));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }
+    }
+
+    private static Founding founding(Map<String, String> values) {
+        int founders = Integer.parseInt(values.getOrDefault("new-founders", "0"));
+        String level = values.get("founder-level");
+        return level == null
+                ? Founding.of(founders)
+                : new Founding(founders, Math.min(Integer.parseInt(level), Version.LEVEL));
     }
 
     private static Version floor(Path path, Map<String, String> values) throws StorageException {

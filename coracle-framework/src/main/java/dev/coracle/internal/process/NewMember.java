@@ -193,7 +193,9 @@ final class NewMember {
                 ClusterFile.Past.NONE,
                 settings.isHost() ? Version.ofHosts(false) : Version.NONE,
                 settings.kind,
-                dialect == Dialect.NATIVE ? first.size() : 0);
+                dialect == Dialect.NATIVE && !first.isEmpty()
+                        ? new ClusterFile.Founding(first.size(), Version.LEVEL)
+                        : ClusterFile.Founding.NONE);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {

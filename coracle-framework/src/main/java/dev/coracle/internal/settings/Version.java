@@ -32,7 +32,7 @@ public record Version(int level, boolean onDisk, int application) {
     public static final int FLAGGED_LEVEL = 5;
 
     /** The level of this code. */
-    public static final int LEVEL = 8;
+    public static final int LEVEL = 9;
 
     /** The number that stands for level 3 on disk where there is no flag. */
     public static final int STATED_ON_DISK = 4;
@@ -48,6 +48,9 @@ public record Version(int level, boolean onDisk, int application) {
 
     /** What a group needs to record its effects in its log, by which a changed application is detected. */
     public static final Version RECORDED_EFFECTS = new Version(8, false, 0);
+
+    /** The version that normalizes the effects of each command before their digest, and that guards new formats of entities. */
+    public static final Version NORMALIZED_EFFECTS = new Version(9, false, 0);
 
     /** What hosts and their groups require from their first entry. It is part of their snapshots, so it never changes. */
     public static Version ofHosts(boolean onDisk) {

@@ -134,7 +134,13 @@ public sealed interface Envelope {
         /** The types from this one on need {@link Version#RECORDED_EFFECTS}. */
         private static final int FIRST_RECORDED_TYPE = 11;
 
+        /** The types from this one on need {@link Version#NORMALIZED_EFFECTS}. */
+        private static final int FIRST_NORMALIZED_TYPE = 17;
+
         static OfEffects ofType(int type) {
+            if (type >= FIRST_NORMALIZED_TYPE) {
+                return new OfEffects(Version.NORMALIZED_EFFECTS);
+            }
             return new OfEffects(type < FIRST_RECORDED_TYPE ? Version.EFFECTS : Version.RECORDED_EFFECTS);
         }
     }

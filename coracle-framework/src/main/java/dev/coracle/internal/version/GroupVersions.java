@@ -2,21 +2,12 @@ package dev.coracle.internal.version;
 
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Reply;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /** What a group knows of the versions that its members run, and of the version that it requires. Thread-safe. */
 public interface GroupVersions {
-    /** With which release the founders of the cluster have begun their directories. */
-    enum Founders {
-        /** All with level 8 or a later one. */
-        NEW,
-        /** One with an earlier level, or that can no longer be told. */
-        RELEASED,
-        /** A member does not answer. */
-        UNKNOWN
-    }
-
     Version own();
 
     Version required();
@@ -36,6 +27,10 @@ public interface GroupVersions {
      */
     void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send);
 
-    /** Calls {@code next} on any thread, within an election timeout. */
-    void askFounders(Consumer<Founders> next);
+    /**
+     * Finds the version that the cluster may require without an operator, because no older release has run in the cluster. Calls
+     * {@code next} on any thread within an election timeout: with {@link Version#NONE} if a release below level 8 may have run, and with
+     * an empty result if a member does not respond.
+     */
+    void askFounders(Consumer<Optional<Version>> next);
 }

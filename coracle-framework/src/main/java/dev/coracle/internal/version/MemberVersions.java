@@ -19,6 +19,7 @@ import dev.coracle.node.StorageException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -223,33 +225,38 @@ public final class MemberVersions implements GroupVersions {
     }
 
     @Override
-    public void askFounders(Consumer<Founders> next) {
+    public void askFounders(Consumer<Optional<Version>> next) {
         ClusterFile self = directory.member();
-        if (self.dialect() != Dialect.NATIVE || (self.isFirstMember() && self.newFounders() == 0)) {
-            next.accept(Founders.RELEASED);
+        if (self.dialect() != Dialect.NATIVE
+                || (self.isFirstMember() && self.founding().founders() == 0)) {
+            next.accept(Optional.of(Version.NONE));
             return;
         }
         long deadlineNanos = timing.nanoTime() + Math.min(timing.electionNanos(), timing.requestNanos() / 4);
         calls.collect(others(), this::ask, deadlineNanos, answers -> {
-            answers.put(node.id(), new VersionCall.Answer(own, "", self.newFounders()));
-            next.accept(foundersBy(answers.values()));
+            answers.put(node.id(), new VersionCall.Answer(own, "", self.founding()));
+            next.accept(foundingVersion(answers.values()));
         });
     }
 
-    private Founders foundersBy(Collection<VersionCall.Answer> answers) {
+    private Optional<Version> foundingVersion(Collection<VersionCall.Answer> answers) {
         if (answers.stream().anyMatch(answer -> answer.isOlderThan(Version.RECORDED_EFFECTS))) {
-            return Founders.RELEASED;
+            return Optional.of(Version.NONE);
         }
         if (answers.stream().anyMatch(answer -> answer.version().isNone())) {
-            return Founders.UNKNOWN;
+            return Optional.empty();
         }
-        int[] counts = answers.stream()
-                .mapToInt(VersionCall.Answer::newFounders)
-                .filter(count -> count > 0)
-                .toArray();
-        if (counts.length > 0 && counts.length == counts[0]) {
-            return Founders.NEW;
+        List<ClusterFile.Founding> founders = answers.stream()
+                .map(VersionCall.Answer::founding)
+                .filter(founding -> founding.founders() > 0)
+                .toList();
+        if (founders.isEmpty() || founders.size() != founders.get(0).founders()) {
+            return node.hasReplayed() ? Optional.of(Version.NONE) : Optional.empty();
         }
-        return node.hasReplayed() ? Founders.RELEASED : Founders.UNKNOWN;
+        int level = Stream.concat(
+                        founders.stream().map(ClusterFile.Founding::level),
+                        answers.stream().map(answer -> answer.version().level()))
+                .reduce(Version.LEVEL, Math::min);
+        return Optional.of(new Version(level, false, 0));
     }
 }

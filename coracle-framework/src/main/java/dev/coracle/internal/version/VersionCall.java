@@ -5,6 +5,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile.Founding;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;
@@ -34,13 +35,13 @@ public final class VersionCall {
      *
      * @param version the node's version, or {@link Version#NONE} if the node did not answer
      * @param problem why the node did not answer or could not raise its {@link VersionFloor}; empty on success
-     * @param newFounders see {@code ClusterFile.newFounders}
+     * @param founding how the node bootstrapped the cluster; sent only by founders
      */
-    public record Answer(Version version, String problem, int newFounders) {
+    public record Answer(Version version, String problem, Founding founding) {
         private static final Answer LATE = silent("timed out");
 
         public Answer(Version version, String problem) {
-            this(version, problem, 0);
+            this(version, problem, Founding.NONE);
         }
 
         static Answer silent(String reason) {
@@ -50,7 +51,10 @@ public final class VersionCall {
         public byte[] encode() {
             ByteWriter out =
                     version.writeLevel(version.writeStated(new ByteWriter()).text(problem));
-            return (newFounders == 0 ? out : out.int32(newFounders)).toByteArray();
+            if (founding.founders() > 0) {
+                out.int32(founding.founders()).int32(founding.level());
+            }
+            return out.toByteArray();
         }
 
         public static Answer decode(byte[] bytes) throws MalformedException {
@@ -58,8 +62,14 @@ public final class VersionCall {
             Version stated = Version.read(in);
             String problem = in.text("problem");
             Version version = stated.readLevel(in);
-            boolean counts = version.covers(Version.RECORDED_EFFECTS) && in.hasMore();
-            return new Answer(version, problem, counts ? in.int32("newFounders") : 0);
+            if (!version.covers(Version.RECORDED_EFFECTS) || !in.hasMore()) {
+                return new Answer(version, problem);
+            }
+            int founders = in.int32("founders");
+            return new Answer(
+                    version,
+                    problem,
+                    in.hasMore() ? new Founding(founders, in.int32("founderLevel")) : Founding.of(founders));
         }
 
         boolean isOlderThan(Version needed) {

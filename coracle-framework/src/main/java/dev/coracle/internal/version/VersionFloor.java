@@ -93,7 +93,7 @@ public final class VersionFloor implements NewcomerCheck {
     CompletableFuture<VersionCall.Answer> raise(Version floor) {
         if (floor.isNone() || !own.covers(floor)) {
             return CompletableFuture.completedFuture(
-                    new VersionCall.Answer(own, "", directory.member().newFounders()));
+                    new VersionCall.Answer(own, "", directory.member().founding()));
         }
         CompletableFuture<VersionCall.Answer> answer = new CompletableFuture<>();
         CompletableFuture<VersionCall.Answer> waiting = writes.putIfAbsent(floor, answer);

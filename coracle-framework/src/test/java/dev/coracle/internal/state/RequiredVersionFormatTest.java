@@ -68,6 +68,33 @@ class RequiredVersionFormatTest {
     }
 
     @Test
+    void theClusterFileOfLevelNine(@TempDir Path directory) throws Exception {
+        String text = """
+                format=7
+                lowest-level=9
+                lowest-application-version=0
+                on-disk=false
+                dialect=native
+                cluster-id=1a2cbbcbdb8e19b5
+                cluster-name=fixture
+                node-id=1
+                incarnation=eab39470d194bfe8
+                state=member
+                address=127.0.0.1:10501
+                kind=host
+                new-founders=3
+                founder-level=9
+                crc32c=524d77f3
+                """;
+        Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
+        ClusterFile file = ClusterFile.read(new FileDisk(), directory);
+        assertThat(file.floor()).isEqualTo(Version.NORMALIZED_EFFECTS);
+        assertThat(file.founding()).isEqualTo(new ClusterFile.Founding(3, 9));
+        file.write(new FileDisk(), directory);
+        assertThat(path).hasContent(text);
+    }
+
+    @Test
     void theFilesOfLevelEight(@TempDir Path directory) throws Exception {
         String text = """
                 format=6
@@ -90,7 +117,7 @@ class RequiredVersionFormatTest {
         Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
         ClusterFile file = ClusterFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(Version.RECORDED_EFFECTS);
-        assertThat(file.newFounders()).isEqualTo(1);
+        assertThat(file.founding()).isEqualTo(new ClusterFile.Founding(1, 8));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
 

@@ -6,6 +6,7 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.TaskCodec;
@@ -69,6 +70,15 @@ class VersionFormatsTest {
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
         assertThat(VersionCall.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
         assertThat(VersionCall.Answer.decode(HEX.parseHex(older)).version()).isEqualTo(new Version(3, onDisk, 7));
+    }
+
+    @Test
+    void aFounderStatesItsLevelBehindWhatLevel8Reads() throws Exception {
+        String reply = "0000000300000000" + "00000000" + "0000000900" + "00000003";
+        var answer = new VersionCall.Answer(Version.NORMALIZED_EFFECTS, "", new ClusterFile.Founding(3, 9));
+        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply + "00000009");
+        assertThat(VersionCall.Answer.decode(answer.encode())).isEqualTo(answer);
+        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding()).isEqualTo(new ClusterFile.Founding(3, 8));
     }
 
     @Test

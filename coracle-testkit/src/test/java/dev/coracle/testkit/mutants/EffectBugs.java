@@ -40,8 +40,8 @@ final class EffectBugs {
                     "a cancelled timer stays",
                     "TIMERS_FIRE_ONCE",
                     "internal/effects/state/Recorder.java",
-                    "state.timers.remove(timer)",
-                    "state.timers.get(timer)"),
+                    "state.timers.remove(name)",
+                    "state.timers.get(name)"),
             new Mutant(
                     "a message need not follow the last one",
                     "MESSAGES_APPLY_ONCE",

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the version that the cluster requires into a group's own log, where {@code apply} can depend on it: the application's version on
- * hosts, and the switch to level 8. Thread-safe, but for {@link #advance}.
+ * Copies the version that the cluster requires into a group's own log, where {@code apply} can depend on it: the application version on
+ * hosts, and the switches to levels 8 and 9. Thread-safe, except for {@link #advance}.
  */
 public final class LogVersion {
     private final EffectState state;
@@ -31,7 +31,7 @@ public final class LogVersion {
     /** The highest version of the application that the log may need. A single member's log has it anyway. */
     private final int ownApplication;
 
-    /** Whether the founders have proven to be of an earlier release, so that only an operator may require level 8. */
+    /** True if a release below level 8 may have run in the cluster, so that only an operator may raise the level. */
     private volatile boolean awaitsOperator;
 
     private volatile boolean advancing;
@@ -60,7 +60,7 @@ public final class LogVersion {
                 proposals,
                 timer,
                 "logged the required version",
-                () -> !lacksApplication() && !lacksSwitch(),
+                () -> !lacksApplication() && nextSwitch() == null,
                 this::logNext);
     }
 
@@ -73,13 +73,24 @@ public final class LogVersion {
         return Math.max(neededApplication.get(), gate.required().application());
     }
 
-    private boolean lacksSwitch() {
-        return state.isUsed() && !state.isRecording() && gate.required().covers(Version.RECORDED_EFFECTS);
+    /** Returns the entry that switches the group to the level that the cluster requires, or null if none is needed. */
+    private @Nullable EffectEntry nextSwitch() {
+        if (!state.isUsed() || state.isNormalizing()) {
+            return null;
+        }
+        Version required = gate.required();
+        if (required.covers(Version.NORMALIZED_EFFECTS)) {
+            return new EffectEntry.StartNormalizing();
+        }
+        return !state.isRecording() && required.covers(Version.RECORDED_EFFECTS)
+                ? new EffectEntry.StartRecording()
+                : null;
     }
 
     private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
-        if (lacksSwitch()) {
-            proposals.propose(new EffectEntry.StartRecording(), deadlineNanos, reply);
+        EffectEntry entry = nextSwitch();
+        if (entry != null) {
+            proposals.propose(entry, deadlineNanos, reply);
         } else {
             proposals.require(logged.get().max(new Version(0, requiredApplication())), deadlineNanos, reply);
         }
@@ -90,7 +101,7 @@ public final class LogVersion {
         upToDate.await(deadlineNanos, reply, next);
     }
 
-    /** The same for a command that needs a version. */
+    /** Runs {@code next} when the log has the version that a command needs, or fails {@code reply} with a certain outcome. */
     void await(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         int application = Math.min(needed.application(), ownApplication);
         if (application <= logged.get().application()) {
@@ -109,33 +120,36 @@ public final class LogVersion {
         });
     }
 
-    /** Tries to require level 8 of a cluster that only this level has founded, and then runs {@code next} in any case. */
+    /** Tries to make a new cluster require the level of its founders, and then runs {@code next} in any case. */
     void raiseIfNew(Runnable next) {
         if (awaitsOperator || gate.required().covers(Version.RECORDED_EFFECTS)) {
             next.run();
             return;
         }
         Timing timing = proposals.timing();
-        versions.askFounders(founders -> {
-            awaitsOperator = founders == GroupVersions.Founders.RELEASED;
-            if (founders == GroupVersions.Founders.NEW) {
-                raise(timing.nanoTime() + Math.min(3 * timing.electionNanos(), timing.requestNanos() / 3), next);
+        versions.askFounders(founded -> {
+            awaitsOperator = founded.filter(Version::isNone).isPresent();
+            if (founded.isPresent() && !founded.get().isNone()) {
+                raise(
+                        founded.get(),
+                        timing.nanoTime() + Math.min(3 * timing.electionNanos(), timing.requestNanos() / 3),
+                        next);
             } else {
                 next.run();
             }
         });
     }
 
-    /** Tries again, since a founder that has answered may not have finished its first start. */
-    private void raise(long deadlineNanos, Runnable next) {
+    /** Retries until the deadline, because a founder that has responded may not have finished its first start. */
+    private void raise(Version version, long deadlineNanos, Runnable next) {
         long pauseNanos = proposals.timing().tickNanos();
         gate.pass(
-                Version.RECORDED_EFFECTS,
+                version,
                 deadlineNanos,
                 Replies.of(none -> {}, failure -> {
                     if (failure.kind() == Failure.Kind.REFUSED_TRANSFER
                             && deadlineNanos - proposals.timing().nanoTime() > pauseNanos) {
-                        worker.schedule(() -> raise(deadlineNanos, next), pauseNanos);
+                        worker.schedule(() -> raise(version, deadlineNanos, next), pauseNanos);
                     } else {
                         next.run();
                     }

@@ -260,6 +260,14 @@ public sealed interface EffectEntry {
         }
     }
 
+    /** Switches a group to the rules of level 9, which include those of level 8. See {@link Recorder}. */
+    record StartNormalizing() implements EffectEntry {
+        @Override
+        public byte[] encode() {
+            return start(17).toByteArray();
+        }
+    }
+
     private static ByteWriter start(int type) {
         return new ByteWriter().int8(Envelope.EFFECTS).int8(type);
     }
@@ -299,6 +307,7 @@ public sealed interface EffectEntry {
             case 14 -> new ExpireKeys(in.int32("limit"));
             case 15 -> new CloseGap(in.text("group"), Item.readId(in), Receipt.read(in));
             case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
+            case 17 -> new StartNormalizing();
             default ->
                 throw new MalformedException(
                         "type",

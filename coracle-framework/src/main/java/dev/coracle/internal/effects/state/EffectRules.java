@@ -151,9 +151,16 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
                 result = fire(entry, decoded, commands);
             } else if (decoded instanceof EffectEntry.Digest digest) {
                 compare(digest, entry);
-            } else if (decoded instanceof EffectEntry.StartRecording) {
+            } else if (decoded instanceof EffectEntry.StartRecording
+                    || decoded instanceof EffectEntry.StartNormalizing) {
                 detector.start();
-                change(entry, decoded);
+                synchronized (state) {
+                    state.digests.start(entry.index());
+                    state.used = true;
+                    if (decoded instanceof EffectEntry.StartNormalizing) {
+                        state.normalizing = true;
+                    }
+                }
             } else {
                 change(entry, decoded);
                 requireFittingMachine();
@@ -181,9 +188,6 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
             Origin origin = state.origin;
             if (entry instanceof EffectEntry.Begin begin) {
                 begin(begin, origin);
-            } else if (entry instanceof EffectEntry.StartRecording) {
-                state.digests.start(index);
-                state.used = true;
             } else if (entry instanceof EffectEntry.ExpireKeys expire) {
                 keys.expire(millisOf(info), expire.limit());
             } else if (!origin.hasBegun()) {

@@ -35,6 +35,9 @@ public final class EffectState {
     /** Adds the digests and the end of a closure. It is written from {@link EffectEntry.StartRecording} on. */
     private static final int WITH_DIGESTS = 3;
 
+    /** Has the layout of version 3. It is written from {@link EffectEntry.StartNormalizing} on. */
+    private static final int NORMALIZING = 4;
+
     /** The estimated heap of each part, in bytes. */
     public record Sizes(long backlog, long timers, long keys) {
         public static final Sizes NONE = new Sizes(0, 0, 0);
@@ -89,6 +92,8 @@ public final class EffectState {
     /** Whether snapshots have effects. Until then they have the bytes of earlier versions. */
     volatile boolean used;
 
+    volatile boolean normalizing;
+
     private volatile Sizes sizes = Sizes.NONE;
     private LongConsumer onChange = growthBytes -> {};
     Runnable onUnrecorded = () -> {};
@@ -130,6 +135,11 @@ public final class EffectState {
     /** Whether the group follows the rules of level 8. */
     public boolean isRecording() {
         return digests.isOn();
+    }
+
+    /** Whether the group follows the rules of level 9. */
+    public boolean isNormalizing() {
+        return normalizing;
     }
 
     /** The last entry whose effects the log has recorded. */
@@ -319,7 +329,9 @@ public final class EffectState {
         Map<Long, EffectId> senders = new TreeMap<>(received);
         Map<String, Binding> bindings = new TreeMap<>(outboxes.bindings);
         List<Section> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
-        int version = isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
+        int version = normalizing
+                ? NORMALIZING
+                : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
         Section pinnedDigests = digests.pin();
         EffectEntry.CloseGroup pinnedClosure = closure;
         return target -> {
@@ -367,11 +379,12 @@ public final class EffectState {
     void restore(InputStream source) throws IOException {
         DataInputStream in = Pieces.readFrom(source);
         int version = in.readUnsignedByte();
-        if (version < FIRST_VERSION || version > WITH_DIGESTS) {
+        if (version < FIRST_VERSION || version > NORMALIZING) {
             throw new IOException(
                     "the snapshot's effects have version " + version + ", which is not known here, update this node");
         }
         EffectState read = new EffectState();
+        read.normalizing = version >= NORMALIZING;
         read.origin = Origin.read(in);
         read.marks = new Marks(in.readLong());
         read.returned = in.readLong();
@@ -400,6 +413,7 @@ public final class EffectState {
         keys = read.keys;
         marks = read.marks;
         digests = read.digests;
+        normalizing = read.normalizing;
         closure = read.closure;
         received.putAll(read.received);
         returned = read.returned;

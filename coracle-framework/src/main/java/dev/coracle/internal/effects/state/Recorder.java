@@ -8,28 +8,56 @@ import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the effects of one command, and adds them to the state if the command returns. Applier thread only. */
+/**
+ * Collects the effects of one command, and adds them to the state and to the digest if the command returns normally. From level 9 on, the
+ * calls are {@linkplain #normalize normalized} first. The numbering and the normal form are part of the log format. Applier thread only.
+ */
 final class Recorder<C> implements Effects<C> {
+    /** A kind of call, with its code in the digest and the index of the counter that numbers it. */
+    private enum Kind {
+        EVENT('e', 0),
+        MESSAGE('m', 1),
+        TIMER('t', 2),
+        /** The timer that returns a message that cannot be sent. */
+        RETURN('t', 2),
+        CANCEL('c', 2);
+
+        static final int COUNTERS = 3;
+
+        final char code;
+        final int counter;
+
+        Kind(char code, int counter) {
+            this.code = code;
+            this.counter = counter;
+        }
+    }
+
+    /**
+     * One call by the command.
+     *
+     * @param name the topic, recipient or timer
+     * @param number the key hash of a message, or the due time of a timer; otherwise 0
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Calls are never tested for equality.
+    private record Call(Kind kind, String name, long number, byte[] payload) {}
+
+    private static final byte[] NO_PAYLOAD = {};
 
     private final EffectState state;
     private final Codec<C> commands;
     private final EntryInfo entry;
     private final long term;
 
-    /** The changes of the state, in the order of the calls. Null once the command has ended. */
-    private @Nullable List<Runnable> changes = new ArrayList<>();
-
-    /** The calls so far. From level 8 on each kind is numbered by itself, so that a new event changes the id of no message. */
-    private int events;
-
-    private int messages;
-    private int timers;
-
-    /** See {@link EffectDigests}. */
-    private long digest;
+    /** Null once the command has ended. */
+    private @Nullable List<Call> calls = new ArrayList<>();
 
     Recorder(EffectState state, Codec<C> commands, EntryInfo entry, long term) {
         this.state = state;
@@ -50,21 +78,12 @@ final class Recorder<C> implements Effects<C> {
 
     @Override
     public <T> void emit(Topic<T> topic, T event) {
-        byte[] bytes = topic.codec().encode(event);
-        Item item = new Item(idOf(events++), now().toEpochMilli(), "", bytes);
-        record(
-                'e',
-                item.id().position(),
-                topic.name(),
-                0,
-                () -> state.outboxes.add(Address.ofTopic(topic.name()), item));
+        calls().add(new Call(Kind.EVENT, topic.name(), 0, topic.codec().encode(event)));
     }
 
     @Override
     public void schedule(String name, Instant time, C command) {
-        byte[] bytes = commands.encode(command);
-        Item timer = new Item(idOf(timers++), millisRoundedUp(time), TimerNames.of(name), bytes);
-        record('t', timer.id().position(), timer.name(), timer.timeMillis(), () -> state.timers.put(timer));
+        calls().add(new Call(Kind.TIMER, TimerNames.of(name), millisRoundedUp(time), commands.encode(command)));
     }
 
     private static long millisRoundedUp(Instant time) {
@@ -74,8 +93,7 @@ final class Recorder<C> implements Effects<C> {
 
     @Override
     public void cancel(String name) {
-        String timer = TimerNames.of(name);
-        record('c', timers++, timer, 0, () -> state.timers.remove(timer));
+        calls().add(new Call(Kind.CANCEL, TimerNames.of(name), 0, NO_PAYLOAD));
     }
 
     @Override
@@ -86,63 +104,98 @@ final class Recorder<C> implements Effects<C> {
             String reason = isAlone
                     ? "only the groups of a RaftHost can send messages"
                     : "message: " + bytes.length + " bytes, must not exceed " + MAX_MESSAGE_BYTES;
-            EffectId id = idOf(timers++);
-            Item timer = new Item(
-                    id,
-                    now().toEpochMilli(),
-                    TimerNames.OF_RETURN + id,
-                    Message.returnOf(bytes, recipient.name(), reason, 0).encode());
-            record('t', id.position(), timer.name(), timer.timeMillis(), () -> state.timers.put(timer));
+            Message returned = Message.returnOf(bytes, recipient.name(), reason, 0);
+            calls().add(new Call(Kind.RETURN, "", now().toEpochMilli(), returned.encode()));
             return;
         }
         Message message = new Message(
                 recipient.keyHash(), recipient.commandVersion().applyAsInt(command), recipient.type(), bytes);
-        Item item = new Item(idOf(messages++), now().toEpochMilli(), "", message.encode());
-        record(
-                'm',
-                item.id().position(),
-                recipient.name(),
-                recipient.keyHash(),
-                () -> state.outboxes.add(state.outboxes.addressOf(recipient.name(), recipient.keyHash()), item));
+        calls().add(new Call(Kind.MESSAGE, recipient.name(), recipient.keyHash(), message.encode()));
     }
 
     @Override
     public long backlog(Recipient<?> recipient) {
-        var unused = changes();
+        var unused = calls();
         return state.outboxes.backlog(recipient.name(), recipient.keyHash());
     }
 
-    private EffectId idOf(int positionInKind) {
-        int position = state.isRecording() ? positionInKind : changes().size();
-        return new EffectId(term, entry.index(), position);
-    }
-
-    private void record(char kind, int position, String name, long number, Runnable change) {
-        changes().add(change);
-        digest += EffectDigests.of(kind, position, name, number);
-    }
-
-    private List<Runnable> changes() {
-        if (changes == null) {
+    private List<Call> calls() {
+        if (calls == null) {
             throw new IllegalStateException(
                     "the command of " + entry + " has ended; use its effects only within its apply");
         }
-        return changes;
+        return calls;
     }
 
     void commit() {
-        List<Runnable> all = changes();
-        if (!all.isEmpty() && areActive()) {
-            synchronized (state) {
-                all.forEach(Runnable::run);
-            }
-            state.digests.add(digest);
-            state.changed();
+        if (calls().isEmpty() || !areActive()) {
+            return;
         }
+        List<Call> effective = state.normalizing ? normalize(calls()) : calls();
+        int[] counters = new int[Kind.COUNTERS];
+        long digest = 0;
+        synchronized (state) {
+            for (Call call : effective) {
+                // From level 8 on, each kind has its own counter, so that an added event changes no message ID.
+                int position = counters[state.isRecording() ? call.kind.counter : 0]++;
+                digest += apply(call, new EffectId(term, entry.index(), position));
+            }
+        }
+        state.digests.add(digest);
+        state.changed();
+    }
+
+    /**
+     * Returns the same list for all sequences of calls that have the same outcome. Only the last call for each timer counts, and a
+     * cancellation only if the timer exists. The sort is stable, so it keeps each order that the application can observe: that of events,
+     * of messages to one group, and of timers with the same due time.
+     */
+    private List<Call> normalize(List<Call> all) {
+        List<Call> effective = new ArrayList<>(all.size());
+        Set<String> timers = new HashSet<>();
+        for (int i = all.size() - 1; i >= 0; i--) {
+            Call call = all.get(i);
+            boolean counts = switch (call.kind) {
+                case TIMER -> timers.add(call.name);
+                case CANCEL -> timers.add(call.name) && state.timers.get(call.name) != null;
+                case EVENT, MESSAGE, RETURN -> true;
+            };
+            if (counts) {
+                effective.add(call);
+            }
+        }
+        Collections.reverse(effective);
+        effective.sort(Comparator.<Call>comparingInt(call -> call.kind.code).thenComparing(this::compareInKind));
+        return effective;
+    }
+
+    private int compareInKind(Call first, Call second) {
+        return switch (first.kind) {
+            case EVENT -> 0;
+            case MESSAGE -> outboxOf(first).compareTo(outboxOf(second));
+            case TIMER, RETURN -> Long.compare(first.number, second.number);
+            case CANCEL -> first.name.compareTo(second.name);
+        };
+    }
+
+    private Address outboxOf(Call call) {
+        return call.kind == Kind.EVENT ? Address.ofTopic(call.name) : state.outboxes.addressOf(call.name, call.number);
+    }
+
+    /** Applies a call to the state, and returns its digest. */
+    private long apply(Call call, EffectId id) {
+        String name = call.kind == Kind.RETURN ? TimerNames.OF_RETURN + id : call.name;
+        switch (call.kind) {
+            case EVENT, MESSAGE ->
+                state.outboxes.add(outboxOf(call), new Item(id, now().toEpochMilli(), "", call.payload));
+            case TIMER, RETURN -> state.timers.put(new Item(id, call.number, name, call.payload));
+            case CANCEL -> state.timers.remove(name);
+        }
+        return EffectDigests.of(call.kind.code, id.position(), name, call.number);
     }
 
     void close() {
-        changes = null;
+        calls = null;
         // A changed application might give effects to a command that had none, or was refused.
         if (areActive()) {
             state.digests.add(0);

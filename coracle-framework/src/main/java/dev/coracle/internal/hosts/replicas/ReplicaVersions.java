@@ -8,6 +8,7 @@ import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Reply;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
@@ -61,7 +62,7 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
     }
 
     @Override
-    public void askFounders(Consumer<Founders> next) {
+    public void askFounders(Consumer<Optional<Version>> next) {
         hosts.askFounders(next);
     }
 }

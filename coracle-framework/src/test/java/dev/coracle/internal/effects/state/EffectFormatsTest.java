@@ -49,7 +49,8 @@ class EffectFormatsTest {
             new EffectEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
             new EffectEntry.ExpireKeys(8),
             new EffectEntry.CloseGap("b", ID, new Receipt(ID, 4)),
-            new EffectEntry.CloseGroup(100, 9));
+            new EffectEntry.CloseGroup(100, 9),
+            new EffectEntry.StartNormalizing());
 
     private interface Parser {
         void parse(byte[] bytes) throws IOException, MalformedException;
