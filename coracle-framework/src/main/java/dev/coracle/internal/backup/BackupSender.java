@@ -101,7 +101,7 @@ public final class BackupSender implements AutoCloseable {
                     + " backups already: ask another member, or retry later");
             return;
         }
-        // Odd, and therefore not BEGIN.
+        // Make the number odd, so that it never equals BEGIN.
         lastNumber = Math.max(lastNumber + 1, clock.nanoTime()) | 1;
         keepOpen(lastNumber, opened.source(), opened.source().data());
         responder.answer(

@@ -225,7 +225,8 @@ public final class DiskMachine implements MachineSnapshots {
             if (old.isPresent()) {
                 return old.get();
             }
-            // The first checkpoint ends the log from which a majority on the heap could catch up.
+            // Delay the first checkpoint until a majority has reported where it keeps its state. The checkpoint
+            // compacts the log that members with on-heap state machines would need to catch up.
             if (fileBytes == 0 && !member.others().isMajorityKnown()) {
                 return unavailable("too few voters have answered to know that they can read a checkpoint, and this"
                         + " DiskStateMachine does not implement snapshot. Start the other members");

@@ -17,22 +17,31 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * The files of a checkpoint. In a snapshot the list is one more section behind the head: a count, and then the name, size and
- * CRC-32C of each file. Invariant: no name leaves the checkpoint's directory, and no two collide.
+ * The list of a checkpoint's files. In a snapshot, the list is a section after the header: a count, followed by the
+ * name, size and CRC-32C of each file. The constructor ensures that no name points outside the checkpoint's directory,
+ * and that no two names collide.
  */
 final class FileList {
     private static final String SECTION = "list of files";
     private static final int MAX_NAME_CHARS = 255;
     private static final int MIN_FILE_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
 
-    /** @param name the path below the checkpoint's directory, with {@code /} as the separator */
+    /**
+     * One file of a checkpoint.
+     *
+     * @param name the path relative to the checkpoint's directory, with {@code /} as the separator
+     */
     record File(String name, long size, int checksum) {}
 
     private final List<File> files;
     private final SortedSet<String> directories = new TreeSet<>();
     private final long totalBytes;
 
-    /** @throws MalformedException if a name or size is not allowed */
+    /**
+     * Creates a validated list.
+     *
+     * @throws MalformedException if a name or size is not allowed
+     */
     FileList(List<File> files) throws MalformedException {
         this.files = List.copyOf(files);
         Set<String> names = new HashSet<>();
@@ -53,7 +62,10 @@ final class FileList {
         totalBytes = total;
     }
 
-    /** Other characters are not valid on every member's file system, or in its locale. */
+    /**
+     * Checks that a name is a relative path of printable ASCII characters. Other characters may not be valid in every
+     * member's file system or locale.
+     */
     private static void requireName(String name) throws MalformedException {
         require(name.length() <= MAX_NAME_CHARS, name, "must have at most " + MAX_NAME_CHARS + " characters");
         require(
@@ -75,7 +87,7 @@ final class FileList {
         }
     }
 
-    /** Reads the list from a snapshot whose head has been read. */
+    /** Reads the list from a snapshot stream whose header has already been read. */
     static FileList read(InputStream snapshot) throws IOException {
         ByteReader in = new ByteReader(SnapshotHead.readSection(SECTION, snapshot));
         try {
@@ -107,7 +119,7 @@ final class FileList {
         return files;
     }
 
-    /** The subdirectories, each after its parent. */
+    /** Returns the subdirectories, with each parent before its children. */
     SortedSet<String> directories() {
         return directories;
     }
@@ -116,7 +128,7 @@ final class FileList {
         return totalBytes;
     }
 
-    /** The checksum of the list, which tells the checkpoints of one index apart. */
+    /** Returns the checksum of the list, which distinguishes different checkpoints at the same index. */
     int checksum() {
         CRC32C checksum = new CRC32C();
         checksum.update(encode());

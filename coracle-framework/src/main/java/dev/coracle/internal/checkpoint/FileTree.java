@@ -14,11 +14,11 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** A directory with all that is below it. Files are named by their path from there, with {@code /} as the separator. */
+/** A directory and everything under it. Files are named by their relative path, with {@code /} as the separator. */
 public record FileTree(Disk disk, Path root) {
     private static final int BUFFER_BYTES = 256 << 10;
 
-    /** Receives the pieces of a file in order. */
+    /** Receives the chunks of a file in order. */
     interface PieceSink {
         void accept(ByteBuffer piece, long position) throws IOException;
     }
@@ -31,7 +31,7 @@ public record FileTree(Disk disk, Path root) {
         return new FileTree(disk, path(name));
     }
 
-    /** Null if there is no such file. */
+    /** Returns a file's attributes, or null if the file does not exist. */
     Disk.@Nullable Attributes find(String name) throws IOException {
         try {
             return disk.attributes(path(name));
@@ -40,13 +40,15 @@ public record FileTree(Disk disk, Path root) {
         }
     }
 
-    /** Tells whether a name leads to a given file. */
+    /**
+     * Returns whether {@code name} refers to the same physical file as {@code file}, for example through a hard link.
+     */
     boolean has(String name, Disk.@Nullable Attributes file) throws IOException {
         Disk.Attributes found = find(name);
         return found != null && file != null && found.isSameFile(file);
     }
 
-    /** All files, by name. */
+    /** Returns the attributes of all files in the tree, by relative path. */
     SortedMap<String, Disk.Attributes> files() throws IOException {
         SortedMap<String, Disk.Attributes> files = new TreeMap<>();
         for (String name : disk.list(root)) {
@@ -60,7 +62,10 @@ public record FileTree(Disk disk, Path root) {
         return files;
     }
 
-    /** Adds the identities of all files, also while others create and delete some. */
+    /**
+     * Adds the file-system identities (such as inodes) of all files in the tree to a set. Tolerates concurrent creation
+     * and deletion of files.
+     */
     void collectIdentities(Set<Object> identities) throws IOException {
         List<String> names;
         try {
@@ -92,7 +97,7 @@ public record FileTree(Disk disk, Path root) {
         disk.syncDirectory(root);
     }
 
-    /** Sets the root's time of modification to now. */
+    /** Sets the root directory's modification time to now. */
     void touch() throws IOException {
         int number = 0;
         while (find(number + ".tmp") != null) {
@@ -108,7 +113,7 @@ public record FileTree(Disk disk, Path root) {
         }
     }
 
-    /** Reads a file to its end, and describes it. */
+    /** Reads a whole file into {@code sink}, and returns the file's size and checksum. */
     FileList.File read(String name, PieceSink sink) throws IOException {
         try (DiskFile file = disk.open(path(name), Disk.Mode.READ)) {
             ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, file.size() + 1));
@@ -123,12 +128,18 @@ public record FileTree(Disk disk, Path root) {
         }
     }
 
-    /** Replaces a file in one step by a copy of the one that has this name in a tree, which may be this one. */
+    /**
+     * Atomically replaces a file with a copy of the file that has the same name in {@code source}, which may be this
+     * tree.
+     */
     void replace(String name, FileTree source, boolean sync) throws IOException {
         disk.rename(copyBeside(name, source, sync), path(name));
     }
 
-    /** Replaces a file by a copy of itself, in two steps: Windows replaces no file that is open, also under another name. */
+    /**
+     * Breaks a possible hard link by replacing a file with a copy of itself. The file is deleted before the rename,
+     * because Windows cannot replace a file that is open, even under another name.
+     */
     void separate(String name) throws IOException {
         Path copy = copyBeside(name, this, false);
         disk.delete(path(name));
@@ -146,7 +157,10 @@ public record FileTree(Disk disk, Path root) {
         return temporary;
     }
 
-    /** Deletes all but the root, which may be a link or a mount point. Follows no other link, and syncs nothing. */
+    /**
+     * Deletes everything under the root but keeps the root, which may be a symbolic link or a mount point. Other links
+     * are not followed, and nothing is synced.
+     */
     public void deleteContents() throws IOException {
         for (String name : disk.list(root)) {
             child(name).delete();

@@ -11,8 +11,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What precedes the files in a snapshot's stream: the head and the {@link FileList}. It is collected from pieces of any size.
- * For another kind of snapshot it ends after the head's version. The effects between the two are only counted, since they may be large.
+ * Incrementally parses the part of a snapshot stream that precedes a checkpoint's files: the snapshot header and the
+ * {@link FileList}. Input may arrive in chunks of any size. For a snapshot that is not a checkpoint, the manifest ends
+ * after the header's version. The effects section between the header and the list is counted but not buffered, since it
+ * may be large.
  */
 final class Manifest {
     private static final int SECTIONS = SnapshotHead.SECTIONS + 1;
@@ -20,15 +22,18 @@ final class Manifest {
 
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-    /** The size at which the next field is complete: the version, a section's length, or the last section. */
+    /**
+     * The number of buffered bytes at which the next field is complete. A field is the version, a section's length, or
+     * the last section.
+     */
     private int fieldEnd = SnapshotHead.PREFIX_BYTES;
 
-    /** How many fields are complete. */
+    /** The number of fields that have been parsed. */
     private int fields;
 
     private @Nullable FileList files;
 
-    /** The size of the head if effects follow it; otherwise -1. */
+    /** The offset of the effects section, which equals the header's size, or -1 if there is no such section. */
     private int effectsAt = -1;
 
     private final Pieces.Scanner effects = new Pieces.Scanner();
@@ -62,14 +67,14 @@ final class Manifest {
         return bytes.size() == effectsAt && effects.missing() > 0;
     }
 
-    /** Throws if a stream must not end here. */
+    /** Throws if the stream has ended in the middle of the manifest. */
     void requireValidEnd() throws EOFException {
         if (fields > 0 && !isComplete()) {
             throw new EOFException("the snapshot ends before its list of files does");
         }
     }
 
-    /** Takes the bytes that belong to the manifest, and returns how many these are. */
+    /** Consumes the leading bytes that belong to the manifest, and returns their number. */
     int add(byte[] source, int offset, int length) throws IOException {
         int taken = 0;
         while (taken < length && !isComplete()) {
@@ -88,7 +93,7 @@ final class Manifest {
         return taken;
     }
 
-    /** Reads the field that has just ended, and returns whether another one follows. */
+    /** Parses the field that has just been completed, and returns whether another field follows. */
     private boolean maybeContinue() throws IOException {
         byte[] all = bytes();
         if (fields == 0) {
@@ -115,7 +120,7 @@ final class Manifest {
         return effectsAt >= 0;
     }
 
-    /** The manifest without its effects. */
+    /** Returns the manifest's bytes without the effects section. */
     byte[] bytes() {
         return bytes.toByteArray();
     }
@@ -124,7 +129,7 @@ final class Manifest {
         return bytes.size() + effectBytes;
     }
 
-    /** The list; null for another kind of snapshot, or until the manifest is complete. */
+    /** Returns the list of files, or null if the snapshot is not a checkpoint or the manifest is still incomplete. */
     @Nullable
     FileList files() {
         return files;

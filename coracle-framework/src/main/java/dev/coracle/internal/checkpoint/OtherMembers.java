@@ -2,17 +2,26 @@ package dev.coracle.internal.checkpoint;
 
 import java.util.OptionalLong;
 
-/** What a member with a machine on disk needs to know of the others. Thread-safe; no method blocks. */
+/**
+ * Tells a member with a disk-based state machine whether the other members keep their state on disk or on the heap, and
+ * whether they are healthy. Implementations are thread-safe and never block.
+ */
 public interface OtherMembers {
-    /** Tells whether it is known of a majority of the voters where they keep their state. */
+    /** Returns whether a majority of the voters has reported where they keep their state. */
     boolean isMajorityKnown();
 
-    /** Tells whether that is not known yet, but worth waiting for. Ends after a few election timeouts. One thread asks. */
+    /**
+     * Returns whether it is still worth waiting for a majority to report where they keep their state. Returns false
+     * after a few election timeouts. Called by only one thread.
+     */
     boolean awaitsMajority();
 
-    /** A member that is known to keep its state on the heap. */
+    /** Returns the ID of any member that is known to keep its state on the heap. */
     OptionalLong anyOnHeap();
 
-    /** Asks the others, and runs an action if a healthy majority of the voters works without this member. */
+    /**
+     * Queries the other members, and runs {@code action} if they form a healthy majority of the voters without this
+     * member.
+     */
     void ifMajorityWithoutThis(Runnable action);
 }

@@ -9,7 +9,10 @@ import java.util.Iterator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a checkpoint's files as one stream. The last bytes of a damaged file are never returned. */
+/**
+ * Reads a checkpoint's files as one concatenated stream. If a file is corrupt, the stream throws instead of returning
+ * the file's last bytes.
+ */
 final class Packer extends InputStream {
     private final Checkpoint checkpoint;
     private final SuspectFiles suspects;

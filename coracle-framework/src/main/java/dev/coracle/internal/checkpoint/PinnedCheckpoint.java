@@ -22,11 +22,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint on its way into a snapshot. The applier lets the machine create it. The snapshot writer then checksums and syncs
- * the files that the previous checkpoint does not have, publishes the directory, and writes the list.
+ * A checkpoint that is being turned into a snapshot. The applier thread has the state machine create the checkpoint.
+ * The snapshot writer then checksums and syncs the files that are not shared with the previous checkpoint, publishes
+ * the directory, and writes the list of files.
  */
 final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
-    /** An engine's own checkpoint may link small files that its machine has not thought of. */
+    /**
+     * The number of bytes that may be copied instead of linked without a warning. A storage engine may link small files
+     * that the state machine does not declare as unchanging.
+     */
     private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
     private final Checkpoints checkpoints;
@@ -35,19 +39,29 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     private final Consumer<StorageException> stop;
     private final LongConsumer onPublished;
 
-    /** Null if {@link #take} has failed, for the reason in {@link #failure}. */
+    /** The checkpoint that was taken, or null if {@link #take} failed with {@link #failure}. */
     private @Nullable Taken taken;
 
     private @Nullable IOException failure;
     private long copiedBytes;
 
-    /** Where the machine creates the checkpoint if it works on another volume than that of the checkpoints. */
+    /**
+     * The staging directory in which the state machine creates the checkpoint if its files are on a different volume
+     * than the checkpoints. Otherwise null.
+     */
     private @Nullable FileTree stage;
 
-    /** The files as they were before the next command was applied, and which of them the machine does not share. */
+    /**
+     * The checkpoint's files as they were before the next command was applied, and the names of those that are copies
+     * rather than hard links.
+     */
     private record Taken(FileTree tree, SortedMap<String, Disk.Attributes> files, Set<String> copies) {}
 
-    /** @param onPublished gets the size of all files */
+    /**
+     * Prepares a checkpoint at the given index.
+     *
+     * @param onPublished receives the total size of the files once the checkpoint is published
+     */
     PinnedCheckpoint(
             Checkpoints checkpoints,
             long index,
@@ -61,7 +75,10 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         this.onPublished = onPublished;
     }
 
-    /** Called on the applier. A failure is reported by {@link #writeTo}. */
+    /**
+     * Has the state machine create the checkpoint. Called on the applier thread. A failure is reported later by
+     * {@link #writeTo}.
+     */
     void take(DiskStateMachine<?, ?> machine) {
         try {
             stage = working.newStage();
@@ -80,7 +97,10 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         }
     }
 
-    /** Leaves a file shared only if the machine has linked it and also says that it never changes. Returns the others. */
+    /**
+     * Replaces hard links to mutable files with copies, and returns the names of all files that are not shared. A file
+     * stays shared only if the state machine has linked it and also declares that it never changes.
+     */
     private Set<String> separateCopies(FileTree tree, DiskStateMachine<?, ?> machine) throws IOException {
         Set<String> copies = new TreeSet<>();
         Predicate<Disk.@Nullable Attributes> inUse = working.files();
@@ -95,7 +115,7 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             copies.add(name);
             copiedBytes += file.getValue().size();
             if (file.getValue().identity() == null) {
-                // It may be a link. That is harmless only if it never changes.
+                // Without a file identity, the file may be a hard link. Copy it unless it never changes.
                 if (!neverChanges) {
                     tree.separate(name);
                 }
@@ -106,7 +126,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
                     working.warnOfCopies("neverChanges is false for " + name);
                 }
             } else if (neverChanges && working.has(name)) {
-                // Without that name, it may have been a link that the engine has just deleted.
+                // Warn only if the working directory has this file. Otherwise it may be a link whose original the
+                // engine has just deleted.
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }
         }
@@ -145,7 +166,10 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         onPublished.accept(list.totalBytes());
     }
 
-    /** The files that are shared with the previous checkpoint. Names do not tell: an engine may give them again. */
+    /**
+     * Returns the files that are shared with the previous checkpoint. Files are compared by identity, because a storage
+     * engine may reuse names.
+     */
     private Map<String, FileList.File> unchangedFiles(Taken next) throws IOException {
         Map<String, FileList.File> unchanged = new HashMap<>();
         Checkpoint previous = checkpoints.newest();
@@ -159,7 +183,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
                     if (shared) {
                         throw stopNow(reason);
                     }
-                    // The new checkpoint has a sound copy, from which a mended application can start.
+                    // Stop only after the new checkpoint is recorded. It has an intact copy of the file, from which a
+                    // fixed application can start.
                     checkpoints.afterNextPurge(() -> stop.accept(reason));
                 }
                 if (shared) {
@@ -175,8 +200,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         try {
             next.tree().sync(name);
         } catch (IOException e) {
-            // The system may have dropped the pages, and the next checkpoint's sync of this file would succeed without
-            // them.
+            // Stop the member if a shared file fails to sync. The OS may have dropped the dirty pages, and the next
+            // sync would succeed without them.
             throw next.copies().contains(name)
                     ? e
                     : stopNow(new StorageException(

@@ -6,12 +6,17 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A pinned state that may use native handles of its machine, and so must have ended before the machine is closed. */
+/**
+ * Wraps a pinned state so that its use can be aborted. The state may use native handles of its state machine, so any
+ * write must end before the state machine is closed.
+ */
 final class RevocablePin implements StateMachine.PinnedState {
     private final StateMachine.PinnedState state;
     private volatile boolean revoked;
 
-    /** Guarded by this, which is held while the state is used. */
+    /**
+     * Whether the state has been closed. Guarded by {@code this}, which is also held while the state is being written.
+     */
     private boolean closed;
 
     RevocablePin(StateMachine.PinnedState state) {
@@ -43,7 +48,7 @@ final class RevocablePin implements StateMachine.PinnedState {
         }
     }
 
-    /** Fails a write in progress, waits for its end, and closes the state. */
+    /** Aborts any write in progress, waits for it to end, and closes the state. */
     @Override
     public void close() {
         revoked = true;

@@ -7,15 +7,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files at which a stream or a check has failed. A snapshot that lists one opens only if the file now proves sound. So the
- * node takes a new checkpoint, and transfers and backups fail before their first byte. Thread-safe.
+ * Tracks the checkpoint files for which a read or a check has failed. A snapshot that contains such a file can be
+ * opened only if the file passes a new check. As a result, the node takes a new checkpoint, and transfers and backups
+ * fail before sending any data. Thread-safe.
  */
 final class SuspectFiles {
     private final Set<FileList.File> files = ConcurrentHashMap.newKeySet();
     private volatile Runnable listener = () -> {};
     private volatile @Nullable String lastingFault;
 
-    /** Why no checkpoint can be sent, as the {@link DamageWatch} last found; null if one may. Spares reading a file again. */
+    /**
+     * Returns the reason why no checkpoint can be sent, as last determined by the {@link DamageWatch}, or null if there
+     * is none. The cached reason avoids reading the file again.
+     */
     @Nullable
     String lastingFault() {
         return lastingFault;
@@ -25,7 +29,7 @@ final class SuspectFiles {
         lastingFault = text;
     }
 
-    /** Sets what runs whenever reading a file has failed. It must not block. */
+    /** Sets the action to run whenever reading a file fails. The action must not block. */
     void onFailure(Runnable action) {
         listener = action;
     }
@@ -39,13 +43,16 @@ final class SuspectFiles {
         return checkpoint.list().files().stream().filter(files::contains).toList();
     }
 
-    /** Reads a file again, and forgets it if it is sound. */
+    /** Verifies a suspect file again, and clears the suspicion if the file is intact. */
     void recheck(Checkpoint checkpoint, FileList.File file) throws IOException, Checkpoint.DamagedException {
         checkpoint.check(file, true);
         files.remove(file);
     }
 
-    /** Checks the names and sizes of all files, and reads the suspect ones. */
+    /**
+     * Checks that all of a checkpoint's files exist with the right size, and verifies the checksums of the suspect
+     * files.
+     */
     void check(Checkpoint checkpoint) throws IOException, Checkpoint.DamagedException {
         for (FileList.File file : checkpoint.list().files()) {
             try {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Splits a stream into the files of a list, and checks each of them. Their directories must exist. Syncs nothing. */
+/**
+ * Splits a stream into the files of a checkpoint, and verifies each file's checksum. The files' directories must exist.
+ * Nothing is synced.
+ */
 final class Unpacker extends OutputStream {
     private final FileTree target;
     private final List<FileList.File> files;
@@ -19,7 +22,7 @@ final class Unpacker extends OutputStream {
     /** The number of complete files. */
     private int done;
 
-    /** The next file, once it is created. */
+    /** The file that is currently being written, or null if it has not been created yet. */
     private @Nullable DiskFile open;
 
     private long position;
@@ -44,7 +47,7 @@ final class Unpacker extends OutputStream {
         }
     }
 
-    /** Writes the bytes that belong to the next file, and returns how many these are. */
+    /** Writes the leading bytes that belong to the current file, and returns their number. */
     private int append(byte[] bytes, int offset, int length) throws IOException {
         FileList.File file = files.get(done);
         if (open == null) {
@@ -70,12 +73,12 @@ final class Unpacker extends OutputStream {
         return done;
     }
 
-    /** How much there is of the first file that is not complete. */
+    /** Returns the number of bytes written so far to the current, incomplete file. */
     long partialBytes() {
         return position;
     }
 
-    /** Called at the end of the stream, when only empty files may be left. */
+    /** Creates any remaining empty files at the end of the stream. Throws if a non-empty file is incomplete. */
     void finish() throws IOException {
         while (done < files.size()) {
             if (files.get(done).size() > 0) {

@@ -19,21 +19,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory in which a machine works. Nothing in it is synced or trusted. Only the applier changes it. It may be a link or
- * a mount point.
+ * The directory in which a disk-based state machine keeps its live files. Its contents are neither synced nor trusted
+ * after a restart. Only the applier thread changes the directory, which may be a symbolic link or a mount point.
  */
 public final class WorkingDirectory {
     public static final String NAME = "state";
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** The machine works in this subdirectory if the directory holds more than its files, such as {@code lost+found}. */
+    /**
+     * The subdirectory that the state machine uses if the working directory has other contents, such as
+     * {@code lost+found}.
+     */
     private static final String SUBDIRECTORY = "work";
 
-    /** An empty file beside the directory. Without it, a directory of this name is the user's own. */
+    /**
+     * The name of an empty marker file next to the working directory, which shows that Coracle may empty the directory.
+     * Without the marker, the directory's contents belong to the user.
+     */
     private static final String MARKER = NAME + ".disposable";
 
-    /** The parts of a data directory that must not lie within this one. */
+    /** The parts of a data directory that must not be located inside the working directory. */
     private static final List<String> DURABLE_PARTS = List.of("lock", "wal", "log", "snap", Checkpoints.NAME);
 
     private final Disk disk;
@@ -41,12 +47,15 @@ public final class WorkingDirectory {
     private final Path root;
     private final Checkpoints checkpoints;
 
-    /** The machine's files. Final after the first {@link #clear}. */
+    /** The state machine's files. Does not change after the first {@link #clear}. */
     private volatile FileTree tree;
 
     private boolean claimed;
 
-    /** Whether the checkpoints are on another volume, so that the machine cannot link its files there. */
+    /**
+     * Whether the checkpoints are on a different volume, so that the state machine cannot hard-link its files into
+     * them.
+     */
     private boolean apart;
 
     private long stages;
@@ -72,14 +81,17 @@ public final class WorkingDirectory {
         return tree.files().values().stream().mapToLong(Disk.Attributes::size).sum();
     }
 
-    /** Tells whether a file is one of those that are here now, under whatever name. */
+    /**
+     * Returns a test for whether a file is currently in the working directory under any name, for example as a hard
+     * link.
+     */
     Predicate<Disk.@Nullable Attributes> files() throws IOException {
         Set<Object> identities = new HashSet<>();
         tree.collectIdentities(identities);
         return file -> file != null && file.identity() != null && identities.contains(file.identity());
     }
 
-    /** Creates the directory, or deletes what is in it. */
+    /** Creates the directory, or deletes its contents. */
     void clear() throws IOException, StorageException {
         checkpoints.requireOpen();
         if (!claimed) {
@@ -90,7 +102,7 @@ public final class WorkingDirectory {
         tree.deleteContents();
     }
 
-    /** Makes sure that the directory may be emptied, empties it, and chooses where the machine works. */
+    /** Checks that the directory may be emptied, empties it, and chooses the path that the state machine will use. */
     private void claim() throws IOException, StorageException {
         disk.createDirectories(root);
         requireOwnPlace();
@@ -132,13 +144,18 @@ public final class WorkingDirectory {
         }
     }
 
-    /** A new name beside the machine's files for a checkpoint of them; null if it can be made among the checkpoints. */
+    /**
+     * Returns a new staging path for a checkpoint on the working directory's volume, or null if the checkpoint can be
+     * created directly in the checkpoints directory.
+     */
     @Nullable
     FileTree newStage() {
         return apart ? new FileTree(disk, root.resolve("checkpoint-" + ++stages)) : null;
     }
 
-    /** Copies a checkpoint from its stage to the other volume. Called by the snapshot writer. */
+    /**
+     * Copies a checkpoint from its staging directory to the checkpoints' volume. Called on the snapshot writer thread.
+     */
     void copyStage(FileTree stage, Map<String, Disk.Attributes> files, FileTree target) throws IOException {
         disk.createDirectories(target.root());
         for (Map.Entry<String, Disk.Attributes> file : files.entrySet()) {
@@ -157,7 +174,7 @@ public final class WorkingDirectory {
         }
     }
 
-    /** Deletes a stage, unless the member has closed. The next start deletes what is left. */
+    /** Deletes a staging directory, unless the member has been closed. The next start deletes any leftovers. */
     void deleteStage(FileTree stage) {
         try {
             checkpoints.requireOpen();
@@ -167,7 +184,10 @@ public final class WorkingDirectory {
         }
     }
 
-    /** Links the files that never change and that the machine has linked itself, and copies the others. */
+    /**
+     * Fills the directory from a checkpoint. A file is hard-linked if it never changes and the state machine linked it
+     * into the checkpoint. All other files are copied.
+     */
     void fill(Checkpoint checkpoint, Predicate<String> neverChanges) throws IOException, StorageException {
         tree.createDirectories(checkpoint.list());
         Set<String> copies = CopyList.read(checkpoint);
@@ -197,7 +217,7 @@ public final class WorkingDirectory {
         }
     }
 
-    /** Writes the files from their bytes in a stream. */
+    /** Fills the directory from a stream of the files' concatenated contents. */
     void fill(FileList list, InputStream bytes) throws IOException {
         tree.createDirectories(list);
         try (Unpacker unpacker = new Unpacker(tree, list)) {

@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 public final class BytesCodec implements Codec.Plain<byte[]> {
     private static final Codec<byte[]> UNCOPIED = Codec.of(value -> value, bytes -> bytes);
 
-    /** A codec with the same bytes, for a caller that copies them itself. It may return and keep the array it is given. */
+    /**
+     * Returns an equivalent codec that skips defensive copies, for a caller that copies the bytes itself. The returned
+     * codec may return or retain the array that it is given.
+     */
     @SuppressWarnings("unchecked") // T is byte[] where the codec is this class.
     public static <T extends @Nullable Object> Codec<T> uncopied(Codec<T> codec) {
         return codec instanceof BytesCodec ? (Codec<T>) UNCOPIED : codec;

@@ -7,8 +7,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A container, encoded as its element count and its elements. Sets and maps are sorted by their elements' bytes, since
- * equal ones may iterate in different orders.
+ * The encoding of a collection, map or optional: the number of elements, followed by the elements. The elements of sets
+ * and maps are sorted by their encoded bytes, because equal containers may iterate in different orders.
  *
  * @param <C> the container type
  */
@@ -20,11 +20,11 @@ final class ContainerType<C> extends ValueType.Reference {
     private final boolean sorted;
 
     /**
-     * Describes a container by its conversions to and from elements.
+     * Creates an encoding from the functions that convert a container to and from its elements.
      *
-     * @param elements copies the elements, so that other threads cannot change their count
+     * @param elements copies the elements to an array, so that other threads cannot change their number
      * @param collector builds a container from a list, which it may keep
-     * @param sorted whether equal containers may iterate in different orders
+     * @param sorted whether to sort the elements, because equal containers may iterate in different orders
      */
     ContainerType(
             Function<C, @Nullable Object[]> elements,
@@ -40,7 +40,7 @@ final class ContainerType<C> extends ValueType.Reference {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // An accessor of this type returned it.
+    @SuppressWarnings("unchecked") // The value came from a record accessor of this type.
     void writeValue(Object value, ValueWriter out) {
         @Nullable Object[] all = elements.apply((C) value);
         out.size(all.length);
@@ -59,7 +59,7 @@ final class ContainerType<C> extends ValueType.Reference {
 
     @Override
     Object readValue(int size, ValueReader in) {
-        // Not presized, since the size is untrusted.
+        // Do not presize the list, since the size comes from untrusted input.
         List<@Nullable Object> all = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             all.add(reader.apply(in));

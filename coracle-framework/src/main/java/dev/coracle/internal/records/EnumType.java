@@ -3,7 +3,7 @@ package dev.coracle.internal.records;
 import java.util.HashMap;
 import java.util.Map;
 
-/** An enum, encoded as the constant's name. */
+/** The encoding of an enum, which is the constant's name. */
 public final class EnumType extends ValueType.Reference {
     private final Class<?> type;
     private final Map<String, Object> constants = new HashMap<>();

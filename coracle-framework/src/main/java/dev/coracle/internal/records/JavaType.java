@@ -19,7 +19,10 @@ import java.util.Set;
  * @param arguments the type arguments that affect the encoding, or the element type of an array
  */
 record JavaType(Class<?> raw, String name, List<JavaType> arguments) {
-    /** Ends the expansion of types such as {@code record Nest<T>(T value, Nest<List<T>> next)}. */
+    /**
+     * The limit on nested type arguments, which stops the infinite expansion of types such as
+     * {@code record Nest<T>(T value, Nest<List<T>> next)}.
+     */
     private static final int MAX_SIZE = 100;
 
     JavaType {
@@ -38,12 +41,13 @@ record JavaType(Class<?> raw, String name, List<JavaType> arguments) {
     }
 
     private static JavaType of(Class<?> raw, List<JavaType> arguments) {
-        // Arguments that no component uses, as in record Id<T>(long value), may be of any type.
+        // Ignore type arguments that no component uses, as in record Id<T>(long value), so that they may be of any
+        // type.
         boolean unused = !arguments.isEmpty() && isComposite(raw) && !usesVariable(raw, new HashSet<>());
         return new JavaType(raw, raw.getTypeName(), unused ? List.of() : arguments);
     }
 
-    /** Whether a class is a record or a sealed interface. */
+    /** Returns whether a class is a record or a sealed interface. */
     static boolean isComposite(Class<?> type) {
         return type.isRecord() || (type.isInterface() && type.isSealed());
     }
@@ -67,7 +71,10 @@ record JavaType(Class<?> raw, String name, List<JavaType> arguments) {
         return Arrays.stream(parts).anyMatch(part -> usesVariable(part, seen));
     }
 
-    /** Resolves a type that appears in the declaration of this one. */
+    /**
+     * Resolves a type that appears in this type's declaration, substituting this type's arguments for its type
+     * variables.
+     */
     JavaType resolve(Type type) {
         if (type instanceof Class<?> known) {
             return of(known);
@@ -89,7 +96,7 @@ record JavaType(Class<?> raw, String name, List<JavaType> arguments) {
         return argument(type, raw.getTypeParameters());
     }
 
-    /** The argument at the position that a variable has in a declaration. */
+    /** Returns the type argument that corresponds to a declared type variable, or {@code Object} if there is none. */
     private JavaType argument(Type variable, Type[] declared) {
         int position = Arrays.asList(declared).indexOf(variable);
         return position < 0 || arguments.isEmpty()
@@ -97,7 +104,9 @@ record JavaType(Class<?> raw, String name, List<JavaType> arguments) {
                 : arguments.get(position);
     }
 
-    /** The records and enums that this sealed interface permits, directly or through further sealed interfaces. */
+    /**
+     * Returns the records and enums that this sealed interface permits, directly or through other sealed interfaces.
+     */
     List<JavaType> permitted() {
         List<JavaType> all = new ArrayList<>();
         for (Class<?> subtype : raw.getPermittedSubclasses()) {

@@ -114,7 +114,7 @@ final class JdkTypes {
                     writeOffset(out, value.getOffset());
                 },
                 in -> OffsetDateTime.of(readDateTime(in), readOffset(in)));
-        // Keeps the instant if the zone's rules have changed since the value was written.
+        // The offset is stored too, which preserves the instant if the zone's rules change after the value is written.
         fixed(
                 ZonedDateTime.class,
                 (out, value) -> {
@@ -139,18 +139,18 @@ final class JdkTypes {
                 in -> Period.of(readInt(in), readInt(in), readInt(in)));
         text(ZoneId.class, ZoneId::getId, ZoneId::of);
         text(Currency.class, Currency::getCurrencyCode, Currency::getInstance);
-        // Parsed once more, since a URI that no member can decode must not enter the log.
+        // Parse the URI again when encoding, so that a URI that no member can decode never enters the log.
         text(URI.class, value -> URI.create(value.toString()).toString(), URI::create);
     }
 
     private JdkTypes() {}
 
-    /** The encoding of a type; null if it is none of these. */
+    /** Returns the encoding of a JDK type, or null if the type is not supported here. */
     static @Nullable ValueType of(Class<?> type) {
         return TYPES.get(type);
     }
 
-    /** Finds a type by its simple name, as a {@link Shape} has it. */
+    /** Returns the encoding of a JDK type, given its simple name as stored in a {@link Shape}. */
     static ValueType named(String name) {
         for (Map.Entry<Class<?>, ValueType> type : TYPES.entrySet()) {
             if (type.getKey().getSimpleName().equals(name)) {

@@ -10,7 +10,7 @@ public final class ListCodec<T extends @Nullable Object>
         implements Codec.Plain<List<T>>, Codec.LenientForResults<List<T>> {
     private final Codec<T> element;
 
-    /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */
+    /** A wrapper of the element codec that reports every decoding failure as an {@link IllegalArgumentException}. */
     private final Codec<T> guarded;
 
     public ListCodec(Codec<T> element) {

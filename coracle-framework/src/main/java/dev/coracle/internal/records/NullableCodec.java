@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable T> {
     private final Codec<T> values;
 
-    /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */
+    /** A wrapper of the value codec that reports every decoding failure as an {@link IllegalArgumentException}. */
     private final Codec<T> guarded;
 
     private final Codec<T> lenient;
@@ -19,7 +19,7 @@ public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable
         this.lenient = Codec.of(values::encode, bytes -> Results.decode(values, bytes));
     }
 
-    /** The codec of the values that are not null. */
+    /** Returns the codec for non-null values. */
     public Codec<T> values() {
         return values;
     }
@@ -43,7 +43,7 @@ public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable
     }
 
     @Override
-    @SuppressWarnings("NullAway") // As above.
+    @SuppressWarnings("NullAway") // NullAway does not see that this codec's values may be null.
     public @Nullable T decodeResult(byte[] bytes) {
         return read(bytes, lenient);
     }

@@ -3,7 +3,7 @@ package dev.coracle.internal.records;
 import dev.coracle.Codec;
 import java.util.function.Function;
 
-/** Like {@link Codec#of}, for a built-in codec. */
+/** A built-in codec that is made of an encoding and a decoding function, like those from {@link Codec#of}. */
 public final class PlainCodec<T> implements Codec.Plain<T> {
     private final Codec<T> codec;
 

@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record, encoded as a component count and the components in order. Trailing components with default values are
- * omitted, so that older versions that lack them can read the rest.
+ * The encoding of a record: the number of components, followed by the components in order. Trailing components with
+ * default values are omitted, so that older versions of the record, which lack them, can still read the value.
  */
 final class RecordType extends ValueType.Reference {
     private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
@@ -24,7 +24,7 @@ final class RecordType extends ValueType.Reference {
     private final ValueType[] types;
     private final MethodHandle[] accessors;
 
-    /** Takes an array of all component values. */
+    /** The record's canonical constructor, adapted to take an array of all component values. */
     private final MethodHandle constructor;
 
     RecordType(Class<?> type) {
@@ -60,7 +60,7 @@ final class RecordType extends ValueType.Reference {
         return member;
     }
 
-    /** Resolves the component types, which may refer back to this one. */
+    /** Resolves the encodings of the component types, which may refer recursively to this record. */
     void resolve(JavaType generic, ValueTypes resolver) {
         for (int i = 0; i < types.length; i++) {
             types[i] = resolver.of(generic.resolve(components[i].getGenericType()), name(i));

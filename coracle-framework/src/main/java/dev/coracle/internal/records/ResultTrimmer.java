@@ -5,9 +5,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Copies an encoded value without the components that its reader does not know. The bytes and the writer's shape are untrusted. */
+/**
+ * Rewrites an encoded result without the record components that the reader's version does not know. Both the bytes and
+ * the writer's schema are untrusted.
+ */
 final class ResultTrimmer {
-    /** Records may have containers between them. */
+    /**
+     * The maximum nesting depth of values. It exceeds the limit for records, because containers between records count
+     * too.
+     */
     private static final int MAX_DEPTH = 4 * ValueWriter.MAX_DEPTH;
 
     private final Shape written;
@@ -20,7 +26,10 @@ final class ResultTrimmer {
         this.known = known;
     }
 
-    /** Returns the bytes unchanged if one of the codecs has no records. */
+    /**
+     * Returns the bytes without the components that {@code known} lacks. The bytes are returned unchanged if either
+     * schema has no records.
+     */
     static byte[] trim(byte[] bytes, Shape written, Shape known) {
         return written.codecs().isEmpty() || known.codecs().isEmpty()
                 ? bytes
@@ -36,7 +45,11 @@ final class ResultTrimmer {
         return out.toByteArray();
     }
 
-    /** @param to null for a value that the reader does not know */
+    /**
+     * Copies one value from {@code in} to {@code out}, dropping unknown components.
+     *
+     * @param to the reader's type for the value, or null if the reader does not know the value
+     */
     private void copy(Shape.Part from, Shape.@Nullable Part to, ValueReader in, ValueWriter out) {
         ValueTypes.require(++depth <= MAX_DEPTH, "its values are nested too deeply");
         Shape.Type type = written.types().get(from.type());

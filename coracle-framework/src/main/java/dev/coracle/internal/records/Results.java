@@ -3,16 +3,22 @@ package dev.coracle.internal.records;
 import dev.coracle.Codec;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes results for their callers, who may run an earlier version of the application than the leader. */
+/**
+ * Decodes the results of commands and queries for callers that may run an older version of the application than the
+ * leader.
+ */
 public final class Results {
     private Results() {}
 
-    /** A codec that has chosen another to do its work. */
+    /** A codec that delegates to another codec. */
     public interface Delegating {
         Codec<?> current();
     }
 
-    /** A record has more components than its type. If more data follows them, only their types tell where they end. */
+    /**
+     * Signals that an encoded record has more components than the reader's type. If more data follows, the extra
+     * components can be skipped only with the writer's schema.
+     */
     static final class UnknownComponentsException extends IllegalArgumentException {
         private static final long serialVersionUID = 1;
 
@@ -25,7 +31,10 @@ public final class Results {
         return codec instanceof Codec.LenientForResults<R> lenient ? lenient.decodeResult(bytes) : codec.decode(bytes);
     }
 
-    /** The same with the {@link #shapeOf shape} of the codec that wrote the bytes, if it is known */
+    /**
+     * Decodes a result. If {@code written}, the {@link #shapeOf schema} of the writer's codec, is not null, components
+     * that the reader does not know are dropped first.
+     */
     public static <R extends @Nullable Object> R decode(Codec<R> codec, byte[] bytes, @Nullable Shape written) {
         return decode(codec, written == null ? bytes : ResultTrimmer.trim(bytes, written, shapeOf(codec)));
     }
@@ -36,7 +45,7 @@ public final class Results {
                 .build();
     }
 
-    /** Whether the writer's shape would help with a result that could not be decoded. */
+    /** Returns whether a result that failed to decode could be decoded with the writer's schema. */
     public static boolean needsShape(Throwable failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth <= 2 * ValueWriter.MAX_DEPTH; depth++) {

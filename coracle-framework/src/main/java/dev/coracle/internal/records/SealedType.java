@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A sealed interface, encoded as the simple name of the value's type and the value. Intermediate sealed interfaces do
- * not appear in the encoding, only their records and enums.
+ * The encoding of a sealed interface: the simple name of the value's class, followed by the value. Intermediate sealed
+ * interfaces do not appear in the encoding.
  */
 final class SealedType extends ValueType.Reference {
     private record Permitted(String name, ValueType type) {}
@@ -18,7 +18,7 @@ final class SealedType extends ValueType.Reference {
         this.type = type;
     }
 
-    /** Resolves the permitted types, which may refer back to this one. */
+    /** Resolves the encodings of the permitted types, which may refer recursively to this interface. */
     void resolve(JavaType generic, ValueTypes types) {
         for (JavaType subtype : generic.permitted()) {
             String name = subtype.raw().getSimpleName();

@@ -12,10 +12,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names and types that give the bytes of {@link Codec#records} their meaning. It is a graph, since types may be
- * recursive. The stored form is a version byte, a CRC-32C of the rest, and this record in a {@link RecordCodec}.
+ * The schema of the values that {@link Codec#records} encodes: the names and types of their components. The schema is a
+ * graph, since types may be recursive. It is stored as a version byte, a CRC-32C of the remaining bytes, and this
+ * record encoded by a {@link RecordCodec}.
  *
- * @param codecs the types of a member's codecs, named by their role; codecs without records are left out
+ * @param codecs the root type of each of a member's codecs, named by the codec's role; codecs without records are
+ *     omitted
  */
 public record Shape(List<Part> codecs, List<Type> types) {
     static final String RECORD = "record";
@@ -28,11 +30,12 @@ public record Shape(List<Part> codecs, List<Type> types) {
     private static final int HEAD_BYTES = 1 + Integer.BYTES;
 
     /**
-     * A node of the graph.
+     * One type in a schema, which is a node of the schema's graph.
      *
-     * @param kind the same for types that read each other's bytes, such as {@code int} and {@code long}
-     * @param name for error messages
-     * @param parts components, permitted types, constants or element types
+     * @param kind the encoding, which is the same for types that can read each other's bytes, such as {@code int} and
+     *     {@code long}
+     * @param name the type's name, for error messages
+     * @param parts the type's components, permitted types, constants or element types
      */
     public record Type(String kind, String name, List<Part> parts) {
         public Type {
@@ -42,9 +45,9 @@ public record Shape(List<Part> codecs, List<Type> types) {
     }
 
     /**
-     * An edge of the graph.
+     * A named reference to a type, such as a record component. This is an edge of the schema's graph.
      *
-     * @param type an index into the shape's types
+     * @param type an index into the schema's list of types
      */
     public record Part(String name, int type) {
         public Part {
@@ -58,12 +61,15 @@ public record Shape(List<Part> codecs, List<Type> types) {
         types.forEach(type -> type.parts().forEach(part -> Objects.checkIndex(part.type(), count)));
     }
 
-    /** The shape of a member's codecs. */
+    /** Returns the schema of a member's codecs for commands, results and state. */
     public static Shape of(Codec<?> commands, Codec<?> results, @Nullable Codec<?> state) {
         return of(commands, results, state, Map.of());
     }
 
-    /** The same with further codecs by their roles. Versions that do not know a role ignore it. */
+    /**
+     * Returns the schema of a member's codecs, including additional codecs that are keyed by role. Versions that do not
+     * know a role ignore it.
+     */
     public static Shape of(
             Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {
         ShapeBuilder builder = new ShapeBuilder()
@@ -74,7 +80,7 @@ public record Shape(List<Part> codecs, List<Type> types) {
         return builder.build();
     }
 
-    /** Identifies this shape; the same on all members that run the same types. */
+    /** Returns an ID for this schema, which is the same on all members that use the same types. */
     public String id() {
         return "shape-" + HexFormat.of().formatHex(encode(), 1, HEAD_BYTES);
     }
@@ -89,9 +95,9 @@ public record Shape(List<Part> codecs, List<Type> types) {
     }
 
     /**
-     * Reads the stored form.
+     * Decodes a schema from its stored form.
      *
-     * @throws IllegalArgumentException if it is damaged or has another version
+     * @throws IllegalArgumentException if the bytes are corrupt or have an unknown version
      */
     public static Shape decode(byte[] bytes) {
         ValueTypes.require(bytes.length >= HEAD_BYTES, "it has only " + bytes.length + " bytes");

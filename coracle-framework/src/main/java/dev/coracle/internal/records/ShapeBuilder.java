@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Derives a {@link Shape} from codecs. Kinds are stored, so their spelling must not change. */
+/**
+ * Derives a schema ({@link Shape}) from codecs. The strings for the kinds of types are persisted, so they must not
+ * change.
+ */
 final class ShapeBuilder {
     private static final int NO_RECORDS = -1;
 
@@ -60,7 +63,7 @@ final class ShapeBuilder {
         if (known != null) {
             return known;
         }
-        // Takes its place before its parts, which may refer back to it.
+        // Reserve the type's index before adding its parts, which may refer back to it.
         Shape.Type bare = new Shape.Type(kind(type.raw()), type.raw().getSimpleName(), List.of());
         types.add(bare);
         types.set(index, new Shape.Type(bare.kind(), bare.name(), parts(type, index)));
@@ -78,7 +81,7 @@ final class ShapeBuilder {
             Arrays.stream(raw.getEnumConstants())
                     .forEach(constant -> parts.add(new Shape.Part(((Enum<?>) constant).name(), index)));
         } else if (JavaType.isComposite(raw)) {
-            // Reflection does not specify the order of permitted types.
+            // Sort the permitted types, because reflection does not specify their order.
             type.permitted().stream()
                     .distinct()
                     .sorted(Comparator.comparing(each -> each.raw().getSimpleName()))

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the forbidden changes between two shapes. The reverse of an allowed change passes too, since it may be a
- * rollback: if a stored value uses what was taken back, decoding it fails rather than misreads it.
+ * Finds the incompatible changes between two schemas. The reverse of an allowed change is accepted too, since it may be
+ * a rollback. If a stored value uses a part that was rolled back, decoding fails rather than misreading the value.
  */
 public final class ShapeChanges {
     /**
-     * A forbidden change.
+     * An incompatible schema change.
      *
-     * @param moved whether a component has another position
+     * @param moved whether a record component has changed its position
      */
     public record Change(String text, boolean moved) {}
 
@@ -34,7 +34,10 @@ public final class ShapeChanges {
         return search.changes.stream().distinct().toList();
     }
 
-    /** Whether components, permitted types or constants are gone, as after a rollback. */
+    /**
+     * Returns whether the new schema lacks any components, permitted types or constants of the old one, as happens
+     * after a rollback.
+     */
     public static boolean removesAny(Shape before, Shape after) {
         ShapeChanges search = new ShapeChanges(before, after);
         search.compareByName(before.codecs(), after.codecs());
@@ -90,7 +93,10 @@ public final class ShapeChanges {
         }
     }
 
-    /** An upgrade only adds names and a rollback only removes them. Both at once are a rename, or another type. */
+    /**
+     * Compares the permitted types or constants of two versions of a type. An upgrade only adds names, and a rollback
+     * only removes them. A change that does both is a rename or a different type, and is reported.
+     */
     private void compareAlternatives(String where, Shape.Type old, Shape.Type now) {
         List<String> lost = namesOnlyIn(old, now);
         List<String> gained = namesOnlyIn(now, old);

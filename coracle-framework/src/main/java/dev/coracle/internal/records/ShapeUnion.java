@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Adds to a shape what only an earlier one has. Stored values may still use those parts, so their places must get no other meaning. */
+/**
+ * Merges into a schema the parts that only an earlier schema has, and marks them as removed. Stored values may still
+ * use those parts, so their positions must not be reused.
+ */
 public final class ShapeUnion {
-    /** Begins the name of such a part. No name in Java does. */
+    /** The prefix that marks the name of a removed part. No Java identifier starts with it. */
     static final String REMOVED = "-";
 
     private static final int ABSENT = -1;
@@ -23,7 +26,7 @@ public final class ShapeUnion {
         this.after = after;
     }
 
-    /** Where the two contradict each other, the later one counts. */
+    /** Returns the union of two schemas. Where they conflict, {@code after} wins. */
     public static Shape of(Shape before, Shape after) {
         ShapeUnion union = new ShapeUnion(before, after);
         return new Shape(union.unite(before.codecs(), after.codecs(), true), union.types);
@@ -59,7 +62,7 @@ public final class ShapeUnion {
                 : after.types().get(newIndex);
         boolean hasOld =
                 oldIndex != ABSENT && before.types().get(oldIndex).kind().equals(type.kind());
-        // Takes its place before its parts, which may refer back to it.
+        // Reserve the type's index before adding its parts, which may refer back to it.
         types.add(type);
         List<Shape.Part> parts = type.kind().equals(Shape.ENUM)
                 ? type.parts().stream()

@@ -5,7 +5,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** A sorted set or map, encoded like an unsorted one. A comparator is refused, since decoding would lose it. */
+/**
+ * The encoding of a sorted set or map, which is the same as that of an unsorted one. Custom comparators are refused,
+ * since decoding could not restore them.
+ */
 final class SortedType extends ValueType {
     private final ValueType container;
 

@@ -4,7 +4,10 @@ import dev.coracle.Codec;
 import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Codec#ofType}. A value has the bytes that it has as a component in a {@link RecordCodec}. */
+/**
+ * The implementation of {@link Codec#ofType}. A value is encoded exactly as it would be as a record component in a
+ * {@link RecordCodec}.
+ */
 @SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
 public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
     private static final ValueType VOID = new ValueType.Sized<Object>(

@@ -13,7 +13,10 @@ public final class ValueReader {
     private int position;
     private int depth;
 
-    /** Whether the reader needs nothing that follows the next record, and accepts unknown components at its end. */
+    /**
+     * Whether the next record is the last value that the reader needs, so that unknown components at its end can be
+     * skipped.
+     */
     boolean mayIgnoreRest;
 
     public ValueReader(byte[] bytes) {
@@ -71,7 +74,10 @@ public final class ValueReader {
         throw new IllegalArgumentException("a number has more than 10 bytes");
     }
 
-    /** Reads a size; -1 for {@code null}. Each unit takes at least one byte, so the remaining input bounds it. */
+    /**
+     * Reads a size, or returns -1 for {@code null}. The size must not exceed the remaining input, because each element
+     * takes at least one byte.
+     */
     int size() {
         long size = unsigned() - 1;
         int remaining = bytes.length - position;

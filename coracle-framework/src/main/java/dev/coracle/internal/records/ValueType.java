@@ -9,17 +9,24 @@ import org.jspecify.annotations.Nullable;
 abstract class ValueType {
     abstract void write(@Nullable Object value, ValueWriter out);
 
-    /** @throws RuntimeException if the bytes are invalid */
+    /**
+     * Reads one value.
+     *
+     * @throws RuntimeException if the bytes are invalid
+     */
     abstract @Nullable Object read(ValueReader in);
 
-    /** The value of a component that is missing from the input, such as one added after the input was written. */
+    /**
+     * Returns the value for a component that is missing from the input, such as one that was added after the input was
+     * written.
+     */
     abstract @Nullable Object defaultValue();
 
     boolean isDefault(@Nullable Object value) {
         return Objects.equals(defaultValue(), value);
     }
 
-    /** A primitive type, encoded without a size. */
+    /** The encoding of a primitive type, which has no size prefix. */
     static final class Primitive<T> extends ValueType {
         private final BiConsumer<ValueWriter, T> writer;
         private final Function<ValueReader, T> reader;
@@ -32,7 +39,7 @@ abstract class ValueType {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // An accessor of this type returned it.
+        @SuppressWarnings("unchecked") // The value came from a record accessor of this type.
         void write(@Nullable Object value, ValueWriter out) {
             writer.accept(out, (T) value);
         }
@@ -48,12 +55,12 @@ abstract class ValueType {
         }
     }
 
-    /** A nullable type. Each value starts with a {@link ValueWriter#size size}. */
+    /** The encoding of a nullable type. Each value starts with a {@link ValueWriter#size size}. */
     abstract static class Reference extends ValueType {
         /** Writes a value, including its size. */
         abstract void writeValue(Object value, ValueWriter out);
 
-        /** Reads a value whose size was read. */
+        /** Reads a non-null value whose size prefix has already been read. */
         abstract Object readValue(int size, ValueReader in);
 
         @Override
@@ -78,9 +85,9 @@ abstract class ValueType {
         }
     }
 
-    /** A JDK type whose values have a size. */
+    /** The encoding of a nullable JDK type, defined by a pair of functions. */
     static final class Sized<T> extends Reference {
-        /** Reads a value whose size was read. */
+        /** Reads a value whose size prefix has already been read. */
         interface Reader<T> {
             T read(int size, ValueReader in);
         }
@@ -93,7 +100,7 @@ abstract class ValueType {
             this.reader = reader;
         }
 
-        /** A type with a fixed layout, whose size is always written as 0. */
+        /** Returns the encoding of a type with a fixed layout, whose size prefix is always 0. */
         static <T> Sized<T> fixed(BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
             return new Sized<>(
                     (out, value) -> {
@@ -107,7 +114,7 @@ abstract class ValueType {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // An accessor of this type returned it.
+        @SuppressWarnings("unchecked") // The value came from a record accessor of this type.
         void writeValue(Object value, ValueWriter out) {
             writer.accept(out, (T) value);
         }

@@ -27,13 +27,16 @@ final class ValueTypes {
             + " or an array, List, Set, SortedSet, Map, SortedMap or Optional of these."
             + " A generic record must be a component, with its type arguments";
 
-    /** Records, sealed interfaces and enums. Each is added before its parts, so that recursive types resolve. */
+    /**
+     * The encodings of the records, sealed interfaces and enums resolved so far. Each is added before its parts, so
+     * that recursive types resolve.
+     */
     private final Map<JavaType, ValueType> resolved = new HashMap<>();
 
     /**
-     * Resolves the type of a component, element or top-level value.
+     * Returns the encoding of a component, element or top-level type.
      *
-     * @param where its name in error messages
+     * @param where the name of the component or element, for error messages
      * @throws IllegalArgumentException if the type is not supported
      */
     ValueType of(JavaType type, String where) {
@@ -127,7 +130,7 @@ final class ValueTypes {
                     }
                 },
                 (size, in) -> {
-                    // The array is allocated last, since the size is untrusted.
+                    // Read the elements before allocating the array, since the size comes from untrusted input.
                     List<@Nullable Object> all = new ArrayList<>();
                     for (int i = 0; i < size; i++) {
                         all.add(element.read(in));

@@ -94,7 +94,7 @@ public final class ValueWriter {
         }
     }
 
-    /** The number of bytes written so far. */
+    /** Returns the number of bytes written so far. */
     int position() {
         return length;
     }

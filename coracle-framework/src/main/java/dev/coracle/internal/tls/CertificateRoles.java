@@ -25,15 +25,15 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer's permissions, from its certificate's subject alternative names (RFC 5280 §4.2.1.6). A URI grants the role:
- * {@code coracle:client}, {@code coracle:administrator} or {@code coracle:member}. A member certificate must also name
- * the member's host, or its id as in {@code coracle:member/3}.
+ * A peer's permissions, taken from its certificate's subject alternative names (RFC 5280 §4.2.1.6). A URI grants the
+ * role: {@code coracle:client}, {@code coracle:administrator} or {@code coracle:member}. A member's certificate must
+ * also name the member's host, or its ID as in {@code coracle:member/3}.
  *
- * @param names the URIs of roles, the DNS names and the IP addresses
- * @param objection why the certificate grants nothing; normally empty
+ * @param names the role URIs, DNS names and IP addresses
+ * @param objection the reason why the certificate grants no role; normally empty
  */
 public record CertificateRoles(List<String> names, String objection) {
-    // The types of alternative names.
+    // The type codes of subject alternative names.
     private static final int DNS_NAME = 2;
     private static final int URI_NAME = 6;
     private static final int IP_NAME = 7;
@@ -47,7 +47,7 @@ public record CertificateRoles(List<String> names, String objection) {
         this(names, "");
     }
 
-    /** Returns the reader of callers' permissions for a port with these credentials. */
+    /** Returns a function that reads a caller's roles from its connection, for a port with the given credentials. */
     public static Function<Connection, CertificateRoles> reader(@Nullable ServerCredentials credentials) {
         CredentialsView view = CredentialsView.of(credentials);
         return connection -> {
@@ -67,7 +67,10 @@ public record CertificateRoles(List<String> names, String objection) {
         };
     }
 
-    /** Makes outgoing connections refuse forbidden signers too. An application's own credentials are returned unchanged. */
+    /**
+     * Returns credentials for outgoing connections that refuse servers whose certificate was signed by a member or
+     * client. Credentials that the application has built itself are returned unchanged.
+     */
     public static ChannelCredentials checkingSigners(ChannelCredentials credentials) {
         Credentials source = CredentialsView.of(credentials).reloadable();
         return source == null ? credentials : source.channel(true);
@@ -99,8 +102,9 @@ public record CertificateRoles(List<String> names, String objection) {
     }
 
     /**
-     * Describes a signer that has a role or a host and is not trusted directly. It belongs to a member or a client, who could
-     * otherwise grant itself any role. The chain's order is ignored, because the JDK accepts any order.
+     * Returns an error message if the chain has a signer that has a role or a host name and is not directly trusted.
+     * Such a certificate belongs to a member or client, which could otherwise grant itself any role. The order of the
+     * chain is ignored, because the JDK accepts any order.
      */
     static Optional<String> forbiddenSigner(List<X509Certificate> chain, Supplier<List<X509Certificate>> authorities) {
         Predicate<X509Certificate> untrusted = link -> authorities.get().stream()
@@ -120,7 +124,7 @@ public record CertificateRoles(List<String> names, String objection) {
         return names.stream().filter(name -> !name.startsWith(SCHEME)).toList();
     }
 
-    /** Authorizes a call. */
+    /** Checks whether the certificate's roles permit the given type of call. */
     public Verdict mayCall(CallKind kind) {
         if (isMember()) {
             return Verdict.ACCEPTED;
@@ -138,7 +142,7 @@ public record CertificateRoles(List<String> names, String objection) {
                 : refused("the certificate does not allow this request", "the URI " + role);
     }
 
-    /** Authorizes a request that only members and administrators may send. */
+    /** Checks whether the certificate permits requests that only members and administrators may send. */
     public Verdict mayAdminister() {
         return mayCall(CallKind.STATUS);
     }

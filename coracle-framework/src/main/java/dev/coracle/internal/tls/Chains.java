@@ -10,13 +10,19 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** Orders and describes certificates. Whether a chain is trusted is decided by the JDK, not here. */
+/**
+ * Helpers that order and describe certificate chains. They do not decide whether a chain is trusted, which is left to
+ * the JDK.
+ */
 final class Chains {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
     private Chains() {}
 
-    /** The chain that a manager presents as a server or as a client; empty if it does not tell outside a handshake. */
+    /**
+     * Returns the chain that a key manager presents as a server or as a client, or an empty list if the manager reveals
+     * its chain only during a handshake.
+     */
     static List<X509Certificate> presentedBy(X509ExtendedKeyManager keys, boolean server) {
         try {
             for (String type : List.of("EC", "EdDSA", "RSA", "RSASSA-PSS")) {
@@ -28,17 +34,20 @@ final class Chains {
                 }
             }
         } catch (RuntimeException e) {
-            // An application's manager may need an engine.
+            // An application's own key manager may fail without an SSLEngine.
         }
         return List.of();
     }
 
-    /** The path of a chain's first certificate; empty for an empty chain. */
+    /** Returns the certification path of a chain's first certificate, or an empty list for an empty chain. */
     static List<X509Certificate> path(List<X509Certificate> chain, List<X509Certificate> authorities) {
         return chain.isEmpty() ? chain : path(chain.get(0), chain, authorities);
     }
 
-    /** A certificate followed by its signers, up to the first authority or as far as they are known. */
+    /**
+     * Returns a certificate followed by its signers, up to the first trusted authority or as far as the signers are
+     * known.
+     */
     static List<X509Certificate> path(
             X509Certificate leaf, List<X509Certificate> others, List<X509Certificate> authorities) {
         List<X509Certificate> path = new ArrayList<>();
@@ -73,12 +82,12 @@ final class Chains {
         }
     }
 
-    /** Whether a certificate names another as its issuer. The signature is not checked. */
+    /** Returns whether {@code signed} names {@code signer} as its issuer. The signature is not checked. */
     static boolean isIssuer(X509Certificate signer, X509Certificate signed) {
         return !signer.equals(signed) && signer.getSubjectX500Principal().equals(signed.getIssuerX500Principal());
     }
 
-    /** Says so if a path does not end at an authority. */
+    /** Returns an error message if a certification path does not end at a trusted authority. */
     static Optional<String> missingAuthority(List<X509Certificate> path, List<X509Certificate> authorities) {
         X509Certificate last = path.get(path.size() - 1);
         return authorities.contains(last)
@@ -118,7 +127,7 @@ final class Chains {
                                 : subject);
     }
 
-    /** Keeps text from a certificate on one line of the log. */
+    /** Replaces control characters, so that text from a certificate cannot span several lines of the log. */
     static String printable(String text) {
         return CONTROL.matcher(text).replaceAll("?");
     }

@@ -22,7 +22,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Reads {@link Credentials} from files, and again when the files change. */
+/** Loads {@link Credentials} from files, and reloads them when the files change. */
 public final class CredentialFiles {
 
     private static final int MAX_FILE_BYTES = 16 << 20;
@@ -38,18 +38,20 @@ public final class CredentialFiles {
     private final @Nullable Path passwordFile;
     private final String password;
 
-    /** The state of the files when they were last read without an error. */
+    /** The modification time, size and identity of each file at the last successful read. */
     private List<String> stamps = List.of();
 
-    /** The state of the files at the previous poll. */
+    /** The modification time, size and identity of each file at the previous poll. */
     private List<String> polled = List.of();
 
     private int postponed;
 
     /**
-     * @param certificate null for a client that presents none
-     * @param key null if it is in the certificate's file
-     * @param password used if there is no password file; empty for none
+     * Creates a loader for the given files.
+     *
+     * @param certificate the certificate file, or null for a client that presents no certificate
+     * @param key the private key file, or null if the key is in the certificate file
+     * @param password the password to use if there is no password file; empty for none
      */
     public CredentialFiles(
             @Nullable Path certificate,
@@ -67,14 +69,15 @@ public final class CredentialFiles {
     public synchronized Credentials load(Clock clock) throws IOException {
         stamps = stamps();
         polled = stamps;
-        // Read only once, because it may be a pipe.
+        // Read the password only once, because its file may be a pipe.
         String secret = password();
         return new Credentials(keys(secret, false), trust(secret, false), clock);
     }
 
     /**
-     * Reloads once the files have stopped changing, or have kept changing for a few polls. A file that is still being written may
-     * lack an authority, and reading it would close the connections that rely on that one.
+     * Reloads the credentials once the files have stopped changing, or have kept changing for a few polls. The delay
+     * avoids reading a partly written file that lacks an authority, which would close the connections that rely on that
+     * authority.
      */
     public synchronized void poll(Credentials credentials) {
         List<String> before = polled;
@@ -85,7 +88,10 @@ public final class CredentialFiles {
         }
     }
 
-    /** Updates the credentials if a file has changed. A broken key does not delay the withdrawal of an authority. */
+    /**
+     * Updates the credentials if a file has changed. Authorities and keys are loaded independently, so an invalid key
+     * does not delay the removal of an authority.
+     */
     public synchronized void reload(Credentials credentials) {
         List<String> current = stamps();
         if (current.equals(stamps)) {
@@ -154,7 +160,10 @@ public final class CredentialFiles {
         }
     }
 
-    /** At a start, the complete blocks of a truncated file are used, because there is nothing better to keep. */
+    /**
+     * Parses a key or certificate file. A truncated file is refused on a reload. At startup its complete blocks are
+     * used, because there are no earlier credentials to fall back on.
+     */
     private static KeyFile parse(Path path, String secret, boolean reloading) throws IOException {
         KeyFile file = new KeyFile(path, read(path), secret);
         if (reloading && file.isTruncated()) {

@@ -4,8 +4,9 @@ import dev.coracle.World;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Polls the files of credentials for as long as these are in use, which members and open connections show every second.
- * Unused credentials have no task in the worker, where it would keep their class loader. Their next use reads the files.
+ * Polls credential files for changes while the credentials are in use. Running members and open connections use them
+ * every second. Polling stops for unused credentials, because a scheduled task would keep their class loader from being
+ * collected. The next use reloads the files and resumes polling.
  */
 public final class CredentialWatcher {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -41,7 +42,10 @@ public final class CredentialWatcher {
         }
     }
 
-    /** Other users wait for the reload, so that none relies on an authority that was removed long ago. */
+    /**
+     * Reloads the files and resumes polling. Concurrent users wait for the reload, so that none trusts an authority
+     * that was removed while polling was stopped.
+     */
     private synchronized void resume() {
         if (!polling) {
             files.reload(credentials);

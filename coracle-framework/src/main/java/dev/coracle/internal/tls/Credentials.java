@@ -17,14 +17,20 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A key with its certificate, and the trusted authorities. Both can be replaced while they are in use. Thread-safe. */
+/**
+ * A private key with its certificate, and the trusted certificate authorities. Both can be replaced while they are in
+ * use. Thread-safe.
+ */
 public final class Credentials {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final Clock clock;
     private X509ExtendedKeyManager keys;
 
-    /** The newest keys. They are held back while their certificate is invalid and the one in use is valid. */
+    /**
+     * The most recently loaded keys. They are not used while their certificate is outside its validity period and the
+     * current certificate is still valid.
+     */
     private X509ExtendedKeyManager offeredKeys;
 
     private volatile X509ExtendedTrustManager trust;
@@ -34,7 +40,10 @@ public final class Credentials {
     private List<String> readErrors = List.of();
     private List<String> logged = List.of();
 
-    /** Runs without this object's lock, and may offer keys and authorities. */
+    /**
+     * A hook that runs before each use of the credentials. It runs without this object's lock, and may supply new keys
+     * and authorities.
+     */
     private volatile Runnable beforeUse = () -> {};
 
     public Credentials(X509ExtendedKeyManager keys, X509ExtendedTrustManager trust, Clock clock) {
@@ -56,7 +65,10 @@ public final class Credentials {
                 .build();
     }
 
-    /** Credentials for outgoing connections. With {@code roles}, they refuse servers that a member or client has signed. */
+    /**
+     * Returns credentials for outgoing connections. If {@code roles} is true, they refuse servers whose certificate was
+     * signed by a member or client.
+     */
     public ChannelCredentials channel(boolean roles) {
         return TlsChannelCredentials.newBuilder()
                 .keyManager(new CurrentKeyManager(this::useKeys))
@@ -64,13 +76,16 @@ public final class Credentials {
                 .build();
     }
 
-    /** Replaces the keys as soon as their certificate is valid, or the present one is not. */
+    /**
+     * Replaces the keys as soon as the new certificate is within its validity period, or the current certificate no
+     * longer is.
+     */
     public synchronized void offer(X509ExtendedKeyManager newKeys) {
         offeredKeys = newKeys;
         keys();
     }
 
-    /** Replaces the authorities, unless that would leave only expired ones instead of a valid one. */
+    /** Replaces the trusted authorities, unless all new ones have expired while a current one is still valid. */
     public synchronized void offer(X509ExtendedTrustManager newTrust) {
         List<X509Certificate> before = authorities();
         List<X509Certificate> after = List.of(newTrust.getAcceptedIssuers());
@@ -103,7 +118,7 @@ public final class Credentials {
         return keys;
     }
 
-    /** The certificate's signers, or the certificate itself if none is known. */
+    /** Returns the signers of a key manager's certificate, or the certificate itself if no signer is known. */
     private List<X509Certificate> signers(X509ExtendedKeyManager manager) {
         List<X509Certificate> path = Chains.path(Chains.presentedBy(manager, false), authorities());
         return path.size() > 1 ? path.subList(1, path.size()) : path;
@@ -111,7 +126,7 @@ public final class Credentials {
 
     private Optional<String> invalidDates(X509ExtendedKeyManager manager) {
         List<X509Certificate> path = Chains.path(Chains.presentedBy(manager, true), authorities());
-        // The JDK ignores an authority's dates.
+        // Skip the trusted authority, whose validity period the JDK ignores.
         boolean signed = path.size() > 1 && authorities().contains(path.get(path.size() - 1));
         return Chains.invalidDates(signed ? path.subList(0, path.size() - 1) : path, now());
     }
@@ -138,7 +153,10 @@ public final class Credentials {
         return Instant.ofEpochMilli(clock.timeMillis());
     }
 
-    /** Ends a reload and logs its outcome. The errors say why something could not be offered. */
+    /**
+     * Records and logs the outcome of a reload. {@code errors} explains why any keys or authorities could not be
+     * loaded.
+     */
     public synchronized void reloaded(List<String> errors) {
         readErrors = errors;
         List<String> warnings = warnings();
@@ -150,7 +168,7 @@ public final class Credentials {
         logged = warnings;
     }
 
-    /** Why the newest certificates are not in use; empty if they are. */
+    /** Returns the reasons why the newest certificates are not in use, or an empty list if they are. */
     synchronized List<String> warnings() {
         List<String> reasons = new ArrayList<>(readErrors);
         if (!keys().equals(offeredKeys)) {

@@ -14,7 +14,10 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates in gRPC's credentials for one direction. A list is empty if the credentials do not reveal it. */
+/**
+ * Exposes the certificate chain and the trusted authorities inside gRPC's server or channel credentials. A list is
+ * empty if the credentials do not reveal it.
+ */
 final class CredentialsView {
     private static final CredentialsView NONE = new CredentialsView(false, null, null, null, null);
 
@@ -66,7 +69,7 @@ final class CredentialsView {
         try {
             return List.of(manager.getAcceptedIssuers());
         } catch (RuntimeException e) {
-            // Applications' own managers often return null here.
+            // Custom trust managers often return null from getAcceptedIssuers.
             return List.of();
         }
     }
@@ -90,7 +93,10 @@ final class CredentialsView {
         return authorities.get();
     }
 
-    /** The source of credentials that Coracle has built; null for an application's own. */
+    /**
+     * Returns the reloadable source of credentials that Coracle has built, or null for credentials that the application
+     * has built.
+     */
     @Nullable
     Credentials reloadable() {
         return reloadable;

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** Delegates to the key manager that is in use at the moment. */
+/** A key manager that delegates to the most recently loaded keys. */
 final class CurrentKeyManager extends X509ExtendedKeyManager {
     private final Supplier<X509ExtendedKeyManager> current;
 

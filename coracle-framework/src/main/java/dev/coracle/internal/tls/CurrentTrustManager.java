@@ -10,7 +10,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Delegates to the trust manager that is in use at the moment, and puts its refusals into an operator's words. */
+/**
+ * A trust manager that delegates to the most recently loaded authorities, and rewrites their errors as messages that an
+ * operator can act on.
+ */
 final class CurrentTrustManager extends X509ExtendedTrustManager implements RevocableTrust {
     private interface Check {
         void run(X509ExtendedTrustManager trust) throws CertificateException;
@@ -37,8 +40,9 @@ final class CurrentTrustManager extends X509ExtendedTrustManager implements Revo
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         check(chain, trust -> trust.checkClientTrusted(chain, type, engine));
-        // Issue no ticket: a peer that resumes its session keeps its old certificate after a renewal, and would be
-        // refused for a day once that authority is withdrawn. In TLS 1.2 the ticket is already promised by now.
+        // Invalidate the session so that no resumption ticket is issued. A peer that resumes a session keeps its old
+        // certificate after a renewal, and would be refused for a day once that authority is removed. In TLS 1.2 it is
+        // too late to suppress the ticket here.
         SSLSession session = engine == null ? null : engine.getHandshakeSession();
         if (session != null && session.getProtocol().equals("TLSv1.3")) {
             session.invalidate();
@@ -76,7 +80,7 @@ final class CurrentTrustManager extends X509ExtendedTrustManager implements Revo
                             + CertificateRoles.of(chain[0]).names() + ": " + e.getMessage()));
         }
         if (refusal.isPresent()) {
-            // It has no cause, because the transport reports the innermost message.
+            // Omit the cause, because the transport reports only the innermost message.
             throw new CertificateException(refusal.get());
         }
     }

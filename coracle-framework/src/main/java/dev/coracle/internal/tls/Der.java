@@ -16,7 +16,7 @@ final class Der {
     static final byte OCTET_STRING = 4;
     static final byte SEQUENCE = 0x30;
 
-    /** In place of a length: the contents end at two zeros. */
+    /** Stands for BER's indefinite length, with which the contents end at two zero bytes. */
     private static final int INDEFINITE = -1;
 
     private static final int END_BYTES = 2;
@@ -26,7 +26,7 @@ final class Der {
     /**
      * Returns the contents of consecutive elements, without their tags and lengths.
      *
-     * @param min how many elements there must be
+     * @param min the minimum number of elements
      */
     static List<byte[]> split(byte[] bytes, int min) throws IOException {
         List<byte[]> contents = new ArrayList<>();
@@ -40,7 +40,7 @@ final class Der {
         return contents;
     }
 
-    /** Returns the first element whole, without what follows it. */
+    /** Returns the first element, including its tag and length, without any bytes that follow it. */
     static byte[] first(byte[] bytes) throws IOException {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         next(in);
@@ -60,7 +60,7 @@ final class Der {
         return contents;
     }
 
-    /** Moves past contents of indefinite length and their end marker, and returns where that marker is. */
+    /** Skips contents of indefinite length and their end marker, and returns the offset of that marker. */
     private static int skipIndefinite(ByteBuffer in) throws IOException {
         for (int open = 1; open > 0; ) {
             int length = header(in);

@@ -19,7 +19,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Decrypts private keys that a password protects. */
+/** Decrypts password-protected private keys. */
 final class KeyDecryption {
     // Object identifiers of RFC 8018, as their DER contents.
     private static final String PBES2 = "2a864886f70d01050d";
@@ -69,7 +69,10 @@ final class KeyDecryption {
         return info.getKeySpec(secret).getEncoded();
     }
 
-    /** The JDK's own PBES2 lacks 3DES, the default of {@code openssl req} 3.0, and in version 17 needs ASCII passwords. */
+    /**
+     * Decrypts a key with PBES2. The JDK's implementation is not used because it lacks 3DES, the default of
+     * {@code openssl req} 3.0, and requires ASCII passwords in Java 17.
+     */
     private static byte[] pbes2(List<byte[]> parameters, byte[] data, String password)
             throws IOException, GeneralSecurityException {
         List<byte[]> derivation = Der.split(parameters.get(0), 2);
@@ -78,7 +81,7 @@ final class KeyDecryption {
         }
         List<byte[]> encryption = Der.split(parameters.get(1), 2);
         Scheme scheme = Scheme.of(oid(encryption));
-        // The salt and the iterations, optionally followed by a key length of one byte, and by the digest.
+        // The inputs are the salt and the iteration count, optionally followed by a one-byte key length and the digest.
         List<byte[]> inputs = Der.split(derivation.get(1), 2);
         byte[] last = inputs.get(inputs.size() - 1);
         String digest = inputs.size() > 2 && last.length > 1 ? DIGESTS.get(oid(Der.split(last, 1))) : "SHA1";

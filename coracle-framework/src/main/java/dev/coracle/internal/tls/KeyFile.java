@@ -50,13 +50,18 @@ final class KeyFile {
     private final String password;
     private final boolean truncated;
 
-    /** The binary formats are converted to PEM blocks too. */
+    /** The file's contents as PEM blocks. Binary formats are converted to this form too. */
     private final List<Block> blocks = new ArrayList<>();
 
-    /** Whether this is a key store with several keys, which have no order. */
+    /**
+     * Whether the file is a key store with several keys. Key stores are unordered, so there is no first key to choose.
+     */
     private boolean ambiguous;
 
-    /** Why a key store's key was left out; null if none was. Its certificates may be all that is wanted. */
+    /**
+     * The reason why a key store's key could not be read, or null. The error is deferred, because the caller may need
+     * only the certificates.
+     */
     private @Nullable String locked;
 
     /** Parses a file's bytes. The password is empty if none was given. */
@@ -76,7 +81,7 @@ final class KeyFile {
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             throw invalid("holds no certificates or keys that can be read: " + explain(e));
         } catch (StackOverflowError e) {
-            // The JDK's reader of BER is recursive.
+            // The JDK's BER parser is recursive, so deeply nested input overflows the stack.
             throw invalid("holds elements that are nested too deeply for certificates or keys");
         }
         truncated = text.indexOf("-----BEGIN", end) >= 0;
@@ -93,7 +98,10 @@ final class KeyFile {
                 : "it is damaged (" + failure + ")";
     }
 
-    /** As in the JDK, certificates count under any label: Windows, for one, calls a PKCS #7 bundle a CERTIFICATE. */
+    /**
+     * Adds one PEM block. As in the JDK, certificates are accepted under any label. For example, Windows labels a PKCS
+     * #7 bundle as CERTIFICATE.
+     */
     private void addPem(String label, String body) throws CertificateException {
         try {
             if (!label.endsWith(KEY)) {
@@ -121,7 +129,10 @@ final class KeyFile {
         }
     }
 
-    /** PKCS #12 begins with version 3, and plain keys with version 0 or 1. The others have no version here. */
+    /**
+     * Adds a DER sequence according to its first field. PKCS #12 starts with version 3, and unencrypted keys with
+     * version 0 or 1. Encrypted keys and certificates do not start with a version.
+     */
     private void addSequence(byte[] bytes) throws IOException, GeneralSecurityException {
         List<byte[]> fields = Der.fields(bytes, 2);
         if (fields.get(0).length != 1) {
@@ -133,7 +144,9 @@ final class KeyFile {
         }
     }
 
-    /** Adds at least one certificate, or throws and adds none. */
+    /**
+     * Adds all certificates in the given bytes. Throws, without adding any, if there are none or they cannot be parsed.
+     */
     private void addCertificates(byte[] bytes) throws CertificateException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         Collection<? extends Certificate> found;
@@ -151,7 +164,10 @@ final class KeyFile {
         }
     }
 
-    /** There is one password for all files, so a store that has none, or another, is read as far as it can be without it. */
+    /**
+     * Adds a key store's entries. One password is configured for all files, so a store with a different password, or
+     * none, is read as far as possible without it.
+     */
     private void addStore(String type, byte[] bytes) throws IOException, GeneralSecurityException {
         try {
             addEntries(type, bytes, password.toCharArray(), password);
@@ -175,7 +191,10 @@ final class KeyFile {
         }
     }
 
-    /** Without a store password, the JDK checks no checksum and skips encrypted certificates. */
+    /**
+     * Loads a key store and adds its entries. If {@code storePassword} is null, the JDK skips the integrity check and
+     * any encrypted certificates.
+     */
     private void addEntries(String type, byte[] bytes, char @Nullable [] storePassword, String keyPassword)
             throws IOException, GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(type);
@@ -210,17 +229,17 @@ final class KeyFile {
                 .toList();
     }
 
-    /** Whether the file ends inside a PEM block. */
+    /** Returns whether the file ends inside a PEM block. */
     boolean isTruncated() {
         return truncated;
     }
 
-    /** A key store's trusted entries if it has any, and otherwise all certificates. */
+    /** Returns a key store's trusted entries if it has any, and otherwise all certificates. */
     List<X509Certificate> authorities() {
         return certificates(blocks(AUTHORITY).isEmpty() ? CERTIFICATE : AUTHORITY);
     }
 
-    /** All certificates, at least one. */
+    /** Returns all certificates in the file. Throws if there are none. */
     List<X509Certificate> certificates() {
         return certificates(CERTIFICATE);
     }
@@ -244,7 +263,7 @@ final class KeyFile {
         return found;
     }
 
-    /** The first private key, decrypted: PKCS #8, PKCS #1 or SEC1. */
+    /** Returns the first private key, decrypted, in PKCS #8, PKCS #1 or SEC1 form. */
     byte[] key() {
         if (locked != null) {
             throw invalid("holds an encrypted key: " + locked);

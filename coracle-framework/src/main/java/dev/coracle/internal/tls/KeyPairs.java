@@ -24,7 +24,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Pairs a private key with its certificate. */
+/** Builds key managers by matching a private key with its certificate. */
 final class KeyPairs {
     private KeyPairs() {}
 
@@ -84,14 +84,14 @@ final class KeyPairs {
         }
     }
 
-    /** Decodes a private key; null unless it has the public key's algorithm. */
+    /** Decodes a private key. Returns null if the key does not use the public key's algorithm. */
     private static @Nullable PrivateKey decode(byte[] encoded, PublicKey publicKey) {
         try {
             KeyFactory factory = KeyFactory.getInstance(publicKey.getAlgorithm());
             try {
                 return factory.generatePrivate(new PKCS8EncodedKeySpec(encoded));
             } catch (InvalidKeySpecException e) {
-                // PKCS #8 is PKCS #1 or SEC1 after a version and the same algorithm identifier as in the public key.
+                // Convert PKCS #1 or SEC1 to PKCS #8 by prepending a version and the public key's algorithm identifier.
                 return factory.generatePrivate(new PKCS8EncodedKeySpec(Der.element(
                         Der.SEQUENCE,
                         Der.element(Der.INTEGER, new byte[1]),
@@ -105,7 +105,10 @@ final class KeyPairs {
         }
     }
 
-    /** Whether the public key verifies what the private one signs. Throws if that cannot sign at all. */
+    /**
+     * Returns whether the public key verifies a signature made with the private key. Throws if the private key cannot
+     * sign at all.
+     */
     private static boolean matches(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
         Signature signature = switch (key.getAlgorithm()) {
             case "RSA", "RSASSA-PSS" -> rsaSignature(key, publicKey);
@@ -121,16 +124,19 @@ final class KeyPairs {
             signature.update((byte) 1);
             return signature.verify(signed);
         } catch (GeneralSecurityException | RuntimeException e) {
-            // For example, the keys differ in size or curve.
+            // Verification throws if, for example, the keys differ in size or curve.
             return false;
         }
     }
 
-    /** A key that is restricted to PSS signs and verifies only with its own parameters. */
+    /**
+     * Returns a signature algorithm that fits the RSA keys. A key that is restricted to PSS signs and verifies only
+     * with its own parameters.
+     */
     private static Signature rsaSignature(Key... halves) throws GeneralSecurityException {
         for (Key half : halves) {
             if (half instanceof RSAKey rsa && rsa.getParams() instanceof PSSParameterSpec pss) {
-                // RFC 8446 §4.2.3.
+                // TLS 1.3 allows only these PSS parameters (RFC 8446 §4.2.3).
                 String digest = pss.getDigestAlgorithm();
                 if (!(Set.of("SHA-256", "SHA-384", "SHA-512").contains(digest)
                         && pss.getMGFParameters() instanceof MGF1ParameterSpec mask

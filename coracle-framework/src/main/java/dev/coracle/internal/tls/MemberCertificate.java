@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a member's own certificate as its peers would. Findings are only warnings: the peers may trust other
- * authorities, and a member that keeps running recovers as soon as its files are renewed.
+ * Checks a member's own certificate as its peers would. Problems cause only warnings, because the peers may trust other
+ * authorities, and a running member recovers as soon as its files are renewed.
  */
 public final class MemberCertificate {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -46,7 +46,10 @@ public final class MemberCertificate {
     private volatile @Nullable Instant expiry;
     private Set<String> logged = Set.of();
 
-    /** Checks at once what does not depend on the member's address, so that a failing join is explained in the log. */
+    /**
+     * Creates the checker, and immediately runs the checks that do not depend on the member's address, so that the log
+     * explains a failing join.
+     */
     public MemberCertificate(
             @Nullable ServerCredentials server, @Nullable ChannelCredentials channel, boolean roles, Clock clock) {
         this.server = CredentialsView.of(server);
@@ -59,7 +62,7 @@ public final class MemberCertificate {
         }
     }
 
-    /** Checks now and then periodically, because both the certificate and the date change. */
+    /** Checks the certificate now and then periodically, because it may be replaced or expire. */
     public void watch(long id, String address, World.Worker worker) {
         if (encrypted) {
             check(id, address);
@@ -75,7 +78,7 @@ public final class MemberCertificate {
         return Optional.ofNullable(expiry);
     }
 
-    /** Updates the findings and logs the new ones. The address is empty until it is known. */
+    /** Updates the warnings and logs the new ones. {@code address} is empty until the member's address is known. */
     void check(long id, String address) {
         Set<String> found = new LinkedHashSet<>();
         List<X509Certificate> served = checkChain(server.chain(), client.authorities(), found);
@@ -109,7 +112,10 @@ public final class MemberCertificate {
         warnings = List.copyOf(found);
     }
 
-    /** CA:TRUE is only logged: it breaks nothing, and any warning makes {@code cluster status} fail, in older versions too. */
+    /**
+     * Logs the problems that have not been logged yet. CA:TRUE is logged but not reported as a warning, because it
+     * breaks nothing, and any warning makes {@code cluster status} fail, also in older versions.
+     */
     private void log(Set<String> found, List<List<X509Certificate>> paths) {
         Set<String> lines = new LinkedHashSet<>(found);
         for (List<X509Certificate> path : paths) {
@@ -141,8 +147,8 @@ public final class MemberCertificate {
     }
 
     /**
-     * The notice is a quarter of the lifetime, however short that is. cert-manager and ACME clients renew when a third is
-     * left, and a warning before then would fail {@code cluster status} although nothing needs to be done.
+     * Returns whether a certificate has at most 30 days and at most a quarter of its lifetime left. cert-manager and
+     * ACME clients renew when a third is left, and an earlier warning would needlessly fail {@code cluster status}.
      */
     private static boolean expiresSoon(X509Certificate certificate, Instant now) {
         Duration left = Duration.between(now, Chains.end(certificate));

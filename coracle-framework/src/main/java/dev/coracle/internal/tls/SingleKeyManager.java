@@ -7,7 +7,10 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** Presents one certificate, whatever the peer asks for. gRPC's class for this differs between its versions. */
+/**
+ * A key manager that always presents one certificate, whatever the peer asks for. gRPC has a similar class, but that
+ * class differs between gRPC versions.
+ */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "default";
 

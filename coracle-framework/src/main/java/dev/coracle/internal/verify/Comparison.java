@@ -7,12 +7,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** Turns the members' final replies into a {@link Verification}. */
+/** Compares the members' state digests, and builds the resulting {@link Verification}. */
 final class Comparison {
     private Comparison() {}
 
     static Verification of(Map<Long, DigestReply> replies) {
-        // A retry can append the mark twice. A member that a snapshot took past the first one pins at the second.
+        // Compare at the lowest index. A retry can append the marker entry twice, and a member that skipped the first
+        // by installing a snapshot pins at the second.
         long index = replies.values().stream()
                 .filter(reply -> reply.stage() == DigestReply.Stage.DONE)
                 .mapToLong(DigestReply::index)
@@ -42,7 +43,7 @@ final class Comparison {
                             ? " from the majority"
                             : ", and no majority agrees on a state"));
         }
-        // The reason may quote an exception of the application.
+        // Remove control characters, because the reason may quote an application's exception.
         missing.forEach((id, reason) ->
                 problems.add(Ids.nameOf(id) + " cannot be compared: " + reason.replaceAll("\\p{Cc}", " ")));
         boolean pinningChecked = replies.values().stream().anyMatch(DigestReply::pinningChecked);

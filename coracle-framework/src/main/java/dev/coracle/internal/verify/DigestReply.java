@@ -6,11 +6,11 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * The reply to {@code CallKind.DIGEST}: one member's progress.
+ * The response to {@code CallKind.DIGEST}, which reports one member's progress in a verification.
  *
  * @param text the digest if done, or the reason for a failure
- * @param index the index of the mark, if done
- * @param members the ids of all members at that index, if done
+ * @param index the index of the verification's marker entry, if done
+ * @param members the IDs of all members at that index, if done
  */
 record DigestReply(Stage stage, String text, long index, List<Long> members, boolean pinningChecked) {
     enum Stage {
@@ -20,7 +20,7 @@ record DigestReply(Stage stage, String text, long index, List<Long> members, boo
         FAILED
     }
 
-    /** Indexed by the number on the wire. */
+    /** The stages, indexed by their number on the wire. */
     private static final List<Stage> STAGES = List.of(Stage.WAITING, Stage.WRITING, Stage.DONE, Stage.FAILED);
 
     static final DigestReply WAITING = new DigestReply(Stage.WAITING, "", 0, List.of(), false);
@@ -40,7 +40,7 @@ record DigestReply(Stage stage, String text, long index, List<Long> members, boo
                 .toByteArray();
     }
 
-    /** Ignores trailing bytes, which later versions may add. */
+    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
     static DigestReply decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         int stage = in.int8("stage");

@@ -7,9 +7,9 @@ import dev.coracle.internal.bytes.ByteWriter;
 /**
  * The request of {@code CallKind.DIGEST}.
  *
- * @param member the intended receiver; another member may have taken its address
- * @param nonce identifies the verification and its mark in the log
- * @param prepare true to make the receiver expect the mark; false to ask for its progress
+ * @param member the ID of the intended receiver, since another member may have taken its address
+ * @param nonce identifies the verification and its marker entry in the log
+ * @param prepare true to make the receiver expect the marker entry; false to ask for its progress
  * @param leftNanos the time until the verification's deadline
  */
 record DigestRequest(long member, long nonce, boolean prepare, long leftNanos) {
@@ -22,7 +22,7 @@ record DigestRequest(long member, long nonce, boolean prepare, long leftNanos) {
                 .toByteArray();
     }
 
-    /** Ignores trailing bytes, which later versions may add. */
+    /** Decodes a request. Trailing bytes are ignored, so that later versions can add fields. */
     static DigestRequest decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         return new DigestRequest(in.int64("member"), in.int64("nonce"), in.bool("prepare"), in.int64("leftNanos"));

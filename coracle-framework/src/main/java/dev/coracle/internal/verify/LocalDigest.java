@@ -21,16 +21,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's part of a verification: pins the state at the expected mark, and hashes it on a worker. Other marks, such
- * as those replayed after a restart, are ignored. A new verification replaces the previous one. Thread-safe.
+ * Performs one member's part of a verification: pins the state when the expected marker entry is applied, and hashes it
+ * on a worker thread. Other marker entries, such as those replayed after a restart, are ignored. A new verification
+ * replaces the previous one. Thread-safe.
  *
- * <p>A snapshot that is not pinned can be equally wrong on all members. So they write at different moments within an election
- * timeout: their digests differ if later commands show through.
+ * <p>A snapshot that is not properly pinned could be wrong in the same way on all members. To detect this, the members
+ * write their snapshots at different times within an election timeout, so their digests differ if later commands leak
+ * in.
  */
 public final class LocalDigest {
     private static final int CLOSE_WAIT_SECONDS = 5;
 
-    /** How long snapshots wait for the mark. The verifier may be gone, or the mark may need a snapshot to commit. */
+    /**
+     * The maximum number of election timeouts for which regular snapshots are deferred while the marker entry is
+     * awaited. The verifier may be gone, or committing the entry may itself require a snapshot.
+     */
     private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
 
     private final long id;
@@ -42,11 +47,14 @@ public final class LocalDigest {
     private final World.Worker worker;
     private final Timing timing;
 
-    /** Held while the worker uses a pinned state. */
+    /** The lock that is held while the worker writes a pinned state. */
     private final ReentrantLock writing = new ReentrantLock();
 
     private volatile @Nullable Job current;
-    /** The pinned state until it is written. The thread that removes it closes it and releases the permit. */
+    /**
+     * The pinned state that is waiting to be written. The thread that removes the state must close it and release the
+     * permit.
+     */
     private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
 
     private volatile boolean closed;
@@ -70,7 +78,7 @@ public final class LocalDigest {
         this.timing = timing;
     }
 
-    /** Answers {@code CallKind.DIGEST}. Does not block or run application code. */
+    /** Handles a {@code CallKind.DIGEST} request. Does not block or run application code. */
     public byte[] handle(byte[] request) throws MalformedException {
         return answer(DigestRequest.decode(request)).encode();
     }
@@ -94,7 +102,7 @@ public final class LocalDigest {
         return request.prepare() ? job.prepare() : job.progress;
     }
 
-    /** Called on the applier thread for each mark in the log. */
+    /** Called on the applier thread for each verification marker entry in the log. */
     public void onMark(long index, long nonce) {
         Job job = current;
         if (job == null || job.nonce != nonce || !job.awaitsMark()) {
@@ -108,9 +116,10 @@ public final class LocalDigest {
     }
 
     /**
-     * Pins the state and writes its beginning, to show that this code returns. Called on the applier thread.
+     * Pins the state and starts to write it, as a test that this application code does not hang. Called on the applier
+     * thread.
      *
-     * @return false if another state is pinned, and nothing was tried
+     * @return false if the test was skipped because another state is pinned
      */
     public boolean tryPin(Runnable onReturned) {
         if (!permit.tryAcquire()) {
@@ -129,7 +138,10 @@ public final class LocalDigest {
         return true;
     }
 
-    /** The value of {@code MemberList.pinning}. */
+    /**
+     * Returns whether the member is waiting for the application to pin its state, as reported in
+     * {@code MemberList.pinning}.
+     */
     public boolean isPinning() {
         return permit.isPinning();
     }
@@ -147,7 +159,10 @@ public final class LocalDigest {
         }
     }
 
-    /** Waits for a write in progress, since the application may release its state once the member is closed. */
+    /**
+     * Stops hashing, and waits for any write in progress, because the application may release its state once the member
+     * is closed.
+     */
     public void close() throws InterruptedException {
         closed = true;
         worker.close();
@@ -176,7 +191,10 @@ public final class LocalDigest {
             return progress.stage() == DigestReply.Stage.WAITING && !isCancelled();
         }
 
-        /** Replies {@code WRITING} while an earlier snapshot is in the way. */
+        /**
+         * Defers regular snapshots until the marker entry arrives. Returns {@code WRITING} while an earlier snapshot is
+         * still in progress.
+         */
         DigestReply prepare() {
             deferUntilNanos = timing.nanoTime() + DEFERRAL_ELECTION_TIMEOUTS * timing.electionNanos();
             permit.deferSnapshotsWhile(() -> awaitsMark() && timing.nanoTime() - deferUntilNanos < 0);
@@ -231,7 +249,7 @@ public final class LocalDigest {
             }
         }
 
-        /** Runs application code, and reports its failure as this job's. */
+        /** Runs application code. If the code throws, marks this job as failed and returns false. */
         private boolean guarded(String action, Runnable step) {
             try {
                 ApplicationCode.run(Runnable::run, step);
