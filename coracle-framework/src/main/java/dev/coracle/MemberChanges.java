@@ -26,7 +26,7 @@ public final class MemberChanges {
         this.expected = expected;
     }
 
-    /** No change yet. */
+    /** Returns an empty set of changes, to which promotions, demotions and removals can be added. */
     public static MemberChanges none() {
         return NONE;
     }

@@ -373,9 +373,11 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * After how many entries a snapshot is taken. Greater than 0. A value that is set counts exactly. The default is 50,000,
-     * or 250,000 for a {@link DiskStateMachine}. Once a snapshot writes more than 4 MiB, the default also waits until the log
-     * has grown by half as much: a state that grows would be written again and again otherwise.
+     * Sets the number of log entries after which a snapshot is taken. Must be positive. The default is 50,000, or
+     * 250,000 for a {@link DiskStateMachine}.
+     *
+     * <p>An explicit value is followed exactly. With the default, a snapshot that wrote more than 4 MiB also delays the
+     * next one until the log has grown by half that size, so that a growing state is not rewritten too often.
      */
     public RaftBuilder<C, R, S> snapshotEntries(long value) {
         settings.require(value > 0, "snapshotEntries", value, "must be greater than 0");

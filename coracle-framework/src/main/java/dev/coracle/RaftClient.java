@@ -37,9 +37,9 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes commands, and asks questions, from a process that is no member of the cluster. Finds the leader by the address of
- * any member, follows it when it changes, and needs to reach one member at least. Requests end as those of {@link Raft} do,
- * with the same exceptions. Any thread may call.
+ * A client that proposes commands and sends queries to a cluster from a process that is not a member. Given the address
+ * of any reachable member, it finds the leader and follows leader changes. Requests have the same retries and
+ * exceptions as those of {@link Raft}. This class is thread-safe.
  *
  * <pre>{@code
  * try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
@@ -49,16 +49,17 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>A client stays with the first cluster in which it finds a leader. It moves only to a later restored or recovered cluster of the same name at
- * one of the given addresses, when no known member of the old cluster answers, and logs a warning then.
+ * <p>A client stays bound to the first cluster in which it finds a leader. It switches, with a logged warning, only if
+ * no known member responds and one of its addresses leads to a cluster with the same name that was restored or
+ * recovered later.
  *
- * <p>Clusters of raft-rs's dialect, and members of versions before this class, have no such clients.
+ * <p>Clusters that use the raft-rs dialect, and members that predate this class, do not support remote clients.
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public final class RaftClient<C, R extends @Nullable Object> implements Proposer<C, R>, AutoCloseable {
-    /** Collects how a client is to work. Only the addresses have no default. */
+    /** A builder for a {@link RaftClient}. Only the addresses are required. */
     public static final class Builder<C, R extends @Nullable Object> {
         private final Codec<C> commands;
         private final Codec<R> results;
@@ -82,15 +83,21 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Where members listen, each {@code host:port}. One that answers is enough, and names the others.
+         * Adds the {@code host:port} addresses of cluster members. One reachable member is enough, because the client
+         * discovers the others from it.
          *
-         * @throws IllegalArgumentException if one is no address
+         * @throws IllegalArgumentException if an address is invalid
          */
         public Builder<C, R> addresses(String... values) {
             return addresses(List.of(values));
         }
 
-        /** The same from a list. */
+        /**
+         * Adds a list of {@code host:port} addresses of cluster members. One reachable member is enough, because the
+         * client discovers the others from it.
+         *
+         * @throws IllegalArgumentException if an address is invalid
+         */
         public Builder<C, R> addresses(List<String> values) {
             values.forEach(value -> HostAndPort.require("addresses", value, 1));
             addresses.addAll(values);
@@ -98,7 +105,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Accepts only a cluster with this {@link RaftBuilder#clusterName}. By default the first one with a leader is accepted.
+         * Restricts the client to a cluster with the given {@link RaftBuilder#clusterName}. By default, the client uses
+         * the first cluster that has a leader.
          *
          * @throws IllegalArgumentException if the name is blank
          */
@@ -107,64 +115,86 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
-        /** Accepts only a cluster of this {@link RaftBuilder#kind}. By default that is any application, but no store.
-         * A store may also be a group of hosts. */
+        /**
+         * Restricts the client to a cluster of the given {@link RaftBuilder#kind}. The default matches any application,
+         * but not a store. {@link ClusterKind#STORE} also matches a store that runs as a group on hosts.
+         */
         public Builder<C, R> kind(ClusterKind value) {
             kind = Objects.requireNonNull(value, "kind");
             storeOverrides = storeOverrides.with("kind");
             return this;
         }
 
-        /** Encrypts the connections, as the members' {@link RaftBuilder#tls} asks for. */
+        /**
+         * Sets the TLS credentials for connections to the members. They are required if the members use
+         * {@link RaftBuilder#tls}.
+         */
         public Builder<C, R> tls(ChannelCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
         }
 
-        /** How long a request may take that names no time of its own. Greater than 0, default 5 s. */
+        /** Sets the timeout for requests that do not specify their own. Must be positive. The default is 5 seconds. */
         public Builder<C, R> requestTimeout(Duration value) {
             require(value.compareTo(Duration.ZERO) > 0, "requestTimeout", value, "must be greater than 0");
             requestTimeout = value;
             return this;
         }
 
-        /** That time, for a library such as the store, which gives each request a time of its own. */
+        /**
+         * Returns the configured request timeout, so that a module such as the store can compute its own deadlines. For
+         * Coracle's own modules; applications do not need this method.
+         */
         public Duration requestTimeout() {
             return requestTimeout;
         }
 
         /**
-         * Whether a query is sent to the next leader if the first one dies or falls silent without a reply. Default true, so
-         * that a crash of the leader fails no query.
+         * Sets whether a query is retried on the next leader if the first leader crashes or becomes unresponsive before
+         * it replies. The default is true, so that a leader crash does not fail queries.
          *
-         * <p>Turn it off if a query can end its member's process at once, for example in native code or under {@code
-         * -XX:+ExitOnOutOfMemoryError}. A client cannot tell that from any other crash, and the repetition would end a second
-         * member. All queries that are pending at a crash then fail as {@code UNKNOWN}.
+         * <p>Disable this if a query can crash a member's process, for example in native code or with
+         * {@code -XX:+ExitOnOutOfMemoryError}, because the retry would crash a second member. All queries that are in
+         * flight during a crash then fail as {@code UNKNOWN}.
          */
         public Builder<C, R> repeatLostQueries(boolean value) {
             repeatLostQueries = value;
             return this;
         }
 
-        /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
+        /**
+         * Sets the executor that runs the callbacks of returned futures. By default, callbacks run on Coracle's own
+         * threads.
+         *
+         * @see RaftBuilder#callbackExecutor
+         */
         public Builder<C, R> callbackExecutor(Executor value) {
             callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
             storeOverrides = storeOverrides.with("callbackExecutor");
             return this;
         }
 
-        /** Hears of each command and query, for traces. By default nobody does. */
+        /**
+         * Sets an observer that is notified of each command and query, for example for tracing. By default there is
+         * none.
+         */
         public Builder<C, R> requestObserver(RequestObserver value) {
             requestObserver = new GuardedRequestObserver(value);
             return this;
         }
 
-        /** That observer, for a library such as the store, which reports several requests as one. */
+        /**
+         * Returns the configured request observer, if any, so that a module such as the store can report several
+         * requests as one operation. For Coracle's own modules; applications do not need this method.
+         */
         public Optional<RequestObserver> requestObserver() {
             return Optional.ofNullable(requestObserver);
         }
 
-        /** How large a command may be: as the members' {@link RaftBuilder#maxEntryBytes}. Greater than 0, default 1 MiB. */
+        /**
+         * Sets the maximum size of an encoded command in bytes, which should match the members'
+         * {@link RaftBuilder#maxEntryBytes}. Must be positive. The default is 1 MiB.
+         */
         public Builder<C, R> maxEntryBytes(int value) {
             require(value > 0, "maxEntryBytes", value, "must be greater than 0");
             maxEntryBytes = value;
@@ -172,22 +202,31 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
-        /** How many bytes of requests may be under way, as {@link RaftBuilder#maxPendingBytes}. Default 64 MiB. */
+        /**
+         * Sets the maximum total size of this client's in-flight requests, in bytes. Further requests fail as
+         * {@code OVERLOADED}. The default is 64 MiB.
+         *
+         * @see RaftBuilder#maxPendingBytes
+         */
         public Builder<C, R> maxPendingBytes(long value) {
             require(value > 0, "maxPendingBytes", value, "must be greater than 0");
             maxPendingBytes = value;
             return this;
         }
 
-        /** Refuses commands here already, as {@link RaftBuilder#commandCheck}; the leader checks them again. */
+        /**
+         * Sets a validation that rejects commands in the client before they are sent, like
+         * {@link RaftBuilder#commandCheck}. The leader still runs its own check.
+         */
         public Builder<C, R> commandCheck(Consumer<? super C> value) {
             commandCheck = Objects.requireNonNull(value, "commandCheck");
             return this;
         }
 
         /**
-         * Tells which application version a command needs, like {@link RaftBuilder#commandVersion}. Set it if this client may
-         * be newer than the leader, which cannot know what a newer command needs.
+         * Sets a function that returns the application version that a command requires, like
+         * {@link RaftBuilder#commandVersion}. Set it if this client may be newer than the leader, which does not know
+         * the requirements of newer commands.
          */
         public Builder<C, R> commandVersion(ToIntFunction<? super C> value) {
             commandVersion = Objects.requireNonNull(value, "commandVersion");
@@ -201,15 +240,19 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Opens the client. No member is asked before the first request.
+         * Creates the client. It does not contact any member until the first request.
          *
-         * @throws IllegalArgumentException if there is no address
+         * @throws IllegalArgumentException if no address was set
          */
         public RaftClient<C, R> open() {
             return open(World.real());
         }
 
-        /** Opens the client in a world of somebody else's making, a simulated one for example. */
+        /**
+         * Creates the client in the given runtime environment, such as a simulation.
+         *
+         * @throws IllegalArgumentException if no address was set
+         */
         public RaftClient<C, R> open(World world) {
             require(!addresses.isEmpty(), "addresses", "none", "must be given: that of one member at least");
             if (kind.equals(ClusterKind.STORE)) {
@@ -224,7 +267,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     private final Supplier<List<Member>> members;
     private final Runnable onClose;
 
-    /** The client of one of many groups. It ends with the host or the client that has made it. */
+    /** Creates the client for one hosted group. It is closed together with the host or host client that created it. */
     RaftClient(
             TypeSettings<C, R, ?> type,
             PendingRequests requests,
@@ -293,11 +336,12 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Begins to configure a client for a cluster whose members have the same codecs.
+     * Returns a builder for a client. The codecs must match those of the cluster's members.
      *
-     * <p>Members announce if their result codec is {@link Codec#nullable}, as it is by default with Spring Boot. The client
-     * then unwraps results for the other codecs of {@link Codec}, and for each {@link Codec.Plain} such as {@code JacksonCodec}.
-     * Any other codec, including one of {@link Codec#of}, gets the bytes as they were sent. Members of older versions announce nothing: use {@code Codec.nullable} with them.
+     * <p>If the members wrap their result codec in {@link Codec#nullable}, as Spring Boot does by default, they tell
+     * the client. The client then unwraps results automatically for the built-in codecs of {@link Codec}, and for any
+     * {@link Codec.Plain} such as {@code JacksonCodec}. Any other codec, including one from {@link Codec#of}, receives
+     * the wrapped bytes. Older members do not tell the client, so use {@code Codec.nullable} explicitly with them.
      */
     public static <C, R extends @Nullable Object> Builder<C, R> builder(Codec<C> commands, Codec<R> results) {
         return new Builder<>(commands, results);
@@ -324,75 +368,91 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Asks the state machine a question, linearizably, within {@link Builder#requestTimeout}: the answer shows everything that
-     * was acknowledged before. The members' state machine must be a {@link QueryableStateMachine}.
+     * Runs a linearizable query on the leader's {@link QueryableStateMachine}, waiting for up to
+     * {@link Builder#requestTimeout}. The query sees every command that was acknowledged before the call.
+     *
+     * @return a future that completes with the state machine's response, or fails with a {@link RaftException}
      */
     public CompletableFuture<R> query(C question) {
         return query(question, commands.timeout());
     }
 
     /**
-     * The same within another time.
+     * Runs a linearizable query on the leader's {@link QueryableStateMachine}, using the given timeout.
      *
-     * @param timeout how long it may take, greater than 0
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's response, or fails with a {@link RaftException}
      */
     public CompletableFuture<R> query(C question, Duration timeout) {
         return commands.query(question, timeout, false);
     }
 
     /**
-     * Asks a question whose answer the state machine may hold back, see {@link QueryableStateMachine#queryAsync}. Unlike with
-     * {@link #query}, the client does not look for another leader just because the answer takes its time.
+     * Runs a long-polling query, whose response the state machine may delay; see
+     * {@link QueryableStateMachine#queryAsync}. Unlike with {@link #query}, a slow response does not make the client
+     * look for another leader.
      *
-     * @param timeout how long it may take, greater than 0
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with the state machine's response, or fails with a {@link RaftException}
      */
     public CompletableFuture<R> poll(C question, Duration timeout) {
         return commands.query(question, timeout, true);
     }
 
     /**
-     * Calls the leader's {@link DecidingStateMachine}. This is for libraries.
+     * Sends a request to the leader's {@link DecidingStateMachine}. For Coracle's own modules; applications do not need
+     * this method.
      *
-     * @param timeout how long it may take, greater than 0; null for the request timeout
-     * @param reader turns the answer into the result, or into a failure by throwing a {@link RaftException}. It must not block
+     * @param timeout the maximum time to wait, greater than 0, or null for the default request timeout
+     * @param reader converts the response to the result, or throws a {@link RaftException} to fail the call. It must
+     *     not block
+     * @return a future that completes with the value that {@code reader} returns
      */
     public <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<R, T> reader) {
         return commands.call(request, mode, timeout == null ? commands.timeout() : timeout, reader);
     }
 
-    /** Opens a session, as {@link Raft#openSession} does. */
+    /**
+     * Opens a client session, in which each command is applied exactly once, however often it is retried.
+     *
+     * @return a future that completes with the session
+     * @see Raft#openSession
+     */
     public CompletableFuture<ClientSession<C, R>> openSession() {
         return commands.openSession(window -> new ClientSession<>(commands, window));
     }
 
     /**
-     * Continues a session that was opened before, by whatever member or client, as {@link Raft#session} does.
+     * Resumes a client session that any member or client opened earlier, as described for {@link Raft#session}.
      *
-     * @throws IllegalArgumentException if {@code nextSequence} is not greater than 0
+     * @throws IllegalArgumentException if {@code nextSequence} is not positive
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
         return new ClientSession<>(commands, SessionWindow.resumed(id, nextSequence));
     }
 
     /**
-     * Asks a member whether this client may administer the cluster. That is so unless the members have {@link
-     * RaftBuilder#certificateRoles}, and this client's certificate is neither an administrator's nor a member's. The future fails
-     * with a {@link RaftException} of the kind {@code REFUSED} if the member refuses, and like those of {@link ClusterClient} if
-     * none answers.
+     * Asks a member whether this client is authorized to administer the cluster. Every client is, unless the members
+     * use {@link RaftBuilder#certificateRoles} and the client's certificate has neither the administrator nor the
+     * member role.
+     *
+     * @return a future that completes normally if the client is authorized. It fails with a {@link RaftException} of
+     *     kind {@code REFUSED} if the client is not, and like the futures of {@link ClusterClient} if no member
+     *     responds
      */
     public CompletableFuture<?> checkAdministrator() {
         return administratorCheck.get();
     }
 
-    /** The members as one of them listed them last; empty before the first request is answered. */
+    /** Returns the cluster's members as last reported to this client, or an empty list before the first response. */
     public List<Member> members() {
         return members.get();
     }
 
     /**
-     * Closes the client. Requests that are under way may be done or not. Has no effect on the client of a group, which ends with
-     * its {@link RaftHost} or {@link HostClient}.
+     * Closes this client. Requests that are in flight may or may not take effect. This method has no effect on the
+     * client of a hosted group, which is closed together with its {@link RaftHost} or {@link HostClient}.
      */
     @Override
     public void close() {

@@ -8,58 +8,61 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request was not seen to be done. {@link #certainty} says what may be concluded: that decides whether trying again is
- * safe. Futures complete exceptionally with it, within their deadline.
+ * Signals that a request has failed, or that its outcome is unknown. The futures of members and clients fail with this
+ * exception. Check {@link #certainty} to decide whether it is safe to retry.
  */
 public final class RaftException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** What a caller may conclude. */
+    /** Tells whether a failed request may have taken effect, and therefore whether it is safe to retry. */
     public enum Certainty {
-        /** It is not done, and trying the same again makes no sense. */
+        /** The request did not take effect, and retrying it unchanged will not help. */
         NOT_DONE,
-        /** It is certainly not done, and may be tried again. */
+        /** The request did not take effect, and is safe to retry. */
         RETRY,
-        /** It may be done already, may still be done, or may never be. */
+        /** The outcome is unknown: the request may have taken effect, may take effect later, or may never do so. */
         UNKNOWN
     }
 
-    /** What happened. Only the {@link Certainty} says whether a command may be applied. */
+    /**
+     * The reason why a request failed. To find out whether a command may have been applied, check the {@link Certainty}
+     * instead.
+     */
     public enum Kind {
-        /** No leader was known, or none could be reached, until the deadline. */
+        /** No leader was known or reachable before the timeout. */
         NO_LEADER,
-        /** Too many requests, or too many bytes of them, are waiting already. */
+        /** The number or total size of pending requests has reached its limit. */
         OVERLOADED,
-        /** The leader's disk has no room for more. */
+        /** The leader's disk is full. */
         NO_SPACE,
-        /** The command is larger than {@link RaftBuilder#maxEntryBytes}. */
+        /** The encoded command is larger than {@link RaftBuilder#maxEntryBytes}. */
         TOO_LARGE,
         /**
-         * The request does not fit: the text says why. If the application refused the command, the cause is a {@link
-         * CommandRefusedException}.
+         * The request was rejected, for the reason given in the exception's message. If the application rejected the
+         * command, the cause is a {@link CommandRefusedException}.
          */
         REFUSED,
-        /** The leader was handing leadership over until the deadline. */
+        /** A leadership transfer was still in progress when the request timed out. */
         TRANSFERRING,
-        /** Another leader's entry took the place in the log. */
+        /** The request's log entry was overwritten by an entry of a new leader. */
         LOST,
-        /** Leadership or the connection to the leader was lost before the fate of the request was known. */
+        /** The leader lost its leadership, or the connection to it broke, before the request's outcome was known. */
         UNKNOWN,
-        /** The deadline passed while the request was on its way. */
+        /** The timeout expired while the request was in flight. */
         TIMED_OUT,
-        /** The node has stopped. */
+        /** The member has stopped, so it cannot complete the request. */
         STOPPED,
         /**
-         * The {@link ClientSession} is not known any more, or no longer this command's number. The command is not applied
-         * by this request; the certainty says whether an earlier one can have done it.
+         * The {@link ClientSession} has expired, or no longer remembers this command's sequence number. This attempt
+         * was not applied; the certainty tells whether an earlier attempt may have been.
          */
         SESSION_EXPIRED,
         /**
-         * The command was applied, exactly once, by an earlier request of its {@link ClientSession}, and its result is lost;
-         * or the answer to a query cannot be encoded.
+         * The result is unavailable. Either an earlier attempt in a {@link ClientSession} applied the command and its
+         * result was not retained, or the response to a query could not be encoded.
          */
         RESULT_GONE,
-        /** A query of the application threw; what it threw is the cause. */
+        /** The application's code, such as a query, threw an exception, which is available as the cause. */
         APPLICATION
     }
 
@@ -68,7 +71,7 @@ public final class RaftException extends RuntimeException {
     private final transient @Nullable Member leader;
 
     /**
-     * Creates the failure of a request, for example in a test double of {@link Proposer}.
+     * Creates an exception for a failed request, for example in a test double of {@link Proposer}.
      *
      * @param leader the leader at the time of the failure, or null if it is unknown
      */
@@ -81,8 +84,9 @@ public final class RaftException extends RuntimeException {
     }
 
     /**
-     * The exception by which a future of a member or a client failed, out of what {@code join()}, {@code get()} or a callback
-     * hands out. Anything else becomes the cause of one that says that the fate of the request is not known.
+     * Unwraps the {@code RaftException} from an exception that a future's {@code join()} or {@code get()} threw, or
+     * that was passed to a callback. Any other exception is wrapped in a new {@code RaftException} with the certainty
+     * {@link Certainty#UNKNOWN}.
      */
     public static RaftException of(Throwable thrown) {
         Throwable cause = thrown;
@@ -100,17 +104,17 @@ public final class RaftException extends RuntimeException {
                         cause);
     }
 
-    /** What happened. */
+    /** Returns the reason why the request failed. */
     public Kind kind() {
         return kind;
     }
 
-    /** What may be concluded. */
+    /** Returns whether the request may have taken effect, and therefore whether it is safe to retry. */
     public Certainty certainty() {
         return certainty;
     }
 
-    /** The member that led when the request failed, where that is known. */
+    /** Returns the member that was the leader when the request failed, or an empty optional if it is unknown. */
     public Optional<Member> leader() {
         return Optional.ofNullable(leader);
     }

@@ -35,8 +35,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's replicas of many groups, on one port, one log and a few threads. Each group has its own leader and state machine,
- * and a replica on every host or on a {@linkplain GroupType#replicas number} of them. Nothing is atomic across groups. All methods may be called by any thread.
+ * A process that runs replicas of many Raft groups (multi-Raft), which share one port, one write-ahead log and a few
+ * threads. Each group has its own leader and state machine, and has a replica on every host or on a
+ * {@linkplain GroupType#replicas configured number} of hosts. Operations are not atomic across groups. This class is
+ * thread-safe.
  *
  * <pre>{@code
  * try (RaftHost host = RaftHost.builder()
@@ -48,8 +50,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>A state machine that fails stops its own replica only. A failure of the shared log stops the host. {@link
- * StateMachine#apply} may not wait for a request to any group of its host: that throws {@link IllegalStateException}.
+ * <p>A failing state machine stops only its own replica, whereas a failure of the shared log stops the host.
+ * {@link StateMachine#apply} must not block on a request to any group of its host; doing so throws
+ * {@link IllegalStateException}.
  */
 public final class RaftHost implements AutoCloseable {
     private final RunningHost host;
@@ -57,7 +60,7 @@ public final class RaftHost implements AutoCloseable {
     private final Declarations declarations;
     private final World world;
 
-    /** Each is created at its first use, and found by its name. */
+    /** The clients of each set of shards by name, created on first use. */
     private final Map<String, KnownShards> shards = new ConcurrentHashMap<>();
 
     RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations, World world) {
@@ -67,17 +70,19 @@ public final class RaftHost implements AutoCloseable {
         this.declarations = declarations;
     }
 
-    /** Begins to configure a host. */
+    /** Returns a new builder for a host. */
     public static RaftHostBuilder builder() {
         return new RaftHostBuilder();
     }
 
     /**
-     * A client of one group, which may be a shard. It uses this host's replica while that runs, and other hosts otherwise. It ends with the host; closing it has no effect. When the group is deleted, it fails for good.
+     * Returns a client for one group or shard. The client uses this host's replica while it is running, and other hosts
+     * otherwise. It is closed together with this host, so closing it directly has no effect. If the group is deleted,
+     * the client fails permanently.
      *
-     * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
+     * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
+    @SuppressWarnings("unchecked") // Safe, because the type's name was checked.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
         return (RaftClient<C, R>) slot.clients().client(() -> {
@@ -93,11 +98,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * The {@linkplain #client clients} of a set of shards.
+     * Returns the {@linkplain #client clients} for a set of shards, from which a shard is selected by key.
      *
      * @throws IllegalArgumentException if this host has not declared these shards with this type
      */
-    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
+    @SuppressWarnings("unchecked") // Safe, because the type's name is checked.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         Declarations.Declared declared = declarations.named(name);
         if (declared == null || declared.shards() == 0) {
@@ -107,7 +112,7 @@ public final class RaftHost implements AutoCloseable {
         requireType(name, declared.type().name(), type);
         KnownShards known = shards.get(name);
         if (known == null || known.isDeleted().getAsBoolean()) {
-            // Looked up first, so that no client is older than its slot.
+            // Look up the slots before creating the clients, so that no client is older than its slot.
             List<ReplicaSlot> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
@@ -121,12 +126,13 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * This host's replica of a group, for local reads, snapshots and leadership; empty unless it runs. It refuses {@link
-     * Raft#leave}, {@link Raft#remove} and {@link Raft#change}. {@link Raft#close} stops it until {@link #restart}.
+     * Returns this host's replica of a group, or an empty optional if it is not running. Use it for local reads,
+     * snapshots and leadership operations. The replica refuses {@link Raft#leave}, {@link Raft#remove} and
+     * {@link Raft#change}, and {@link Raft#close} stops it until {@link #restart} is called.
      *
-     * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
+     * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
+    @SuppressWarnings("unchecked") // Safe, because the type's name is checked.
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
         return Optional.ofNullable((GroupEngine<C, R, S>) slot(name, type).running())
@@ -134,11 +140,12 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * A stand-in for this host's replica of a group that is not created until more hosts have its type; otherwise empty. It lets
-     * an application finish its start during a rolling upgrade. Its requests fail as {@code NO_LEADER} until the replica runs, and
-     * from then on it is that replica.
+     * Returns a placeholder for this host's replica of a group whose creation is waiting for more hosts to know its
+     * type. Returns an empty optional for any other group. The placeholder lets an application finish starting during a
+     * rolling upgrade. Its requests fail as {@code NO_LEADER} until the replica is running, after which it delegates to
+     * the replica.
      *
-     * @throws IllegalArgumentException if the group is neither declared nor recorded, or has another type
+     * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> pendingReplica(
             String name, GroupType<C, R, S> type) {
@@ -150,8 +157,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * The service of this host's replica of a group; empty unless the replica runs and its type is {@linkplain GroupType#ofService
-     * a service's}.
+     * Returns the service of this host's replica of a group, or an empty optional if the replica is not running or its
+     * type was not created by {@link GroupType#ofService}. For Coracle's own modules; applications do not need this
+     * method.
      *
      * @throws IllegalArgumentException if this host has not declared the group with this type
      */
@@ -175,12 +183,14 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group, and completes when it takes commands and this host knows it. Does nothing more if the group exists with this
-     * type, so it can be repeated after any failure. Fails with a {@link RaftException} that has the reason, for example if too few
-     * hosts have {@linkplain RaftHostBuilder#type registered} the type or have room. A name that hosts declare as a set of shards stands for that set.
+     * Creates a group at run time. If a group with this name and type exists, nothing changes, so the request is safe
+     * to retry. If the hosts declare the name as a set of shards, it refers to that set.
      *
-     * @param name as for {@link RaftHostBuilder#group}
-     * @throws IllegalArgumentException if no group can have this name
+     * @param name a group name, with the syntax described for {@link RaftHostBuilder#group}
+     * @return a future that completes when the group accepts commands and this host knows it. It fails with a
+     *     {@link RaftException} if, for example, too few hosts have {@linkplain RaftHostBuilder#type registered} the
+     *     type or have capacity
+     * @throws IllegalArgumentException if the name is not a valid group name
      */
     public CompletableFuture<@Nullable Void> create(String name, GroupType<?, ?, ?> type) {
         GroupNames.require("name", name);
@@ -190,12 +200,16 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Deletes a group or a set of shards <b>with all its data</b>, and tells whether there was one. Completes when the group takes no
-     * more commands, or when only hosts that are silent still run it; its name is then not free until they are back or removed.
-     * Fails with a {@link RaftException} while a host declares it.
+     * Deletes a group or a set of shards <b>with all its data</b>. The request fails with a {@link RaftException} while
+     * any host still declares the group.
      *
-     * <p>The group first refuses commands, and its events and messages get half of the request's time to leave. The request times out while they
-     * are still leaving. Those that cannot leave are dropped with a warning, and so are the timers.
+     * <p>The group first stops accepting commands, and its pending events and messages get half of the request timeout
+     * to be delivered. If delivery is still making progress, the request times out. Undeliverable events and messages,
+     * and all timers, are discarded with a warning.
+     *
+     * <p>If unresponsive hosts still run the group, its name cannot be reused until they return or are removed.
+     *
+     * @return a future that completes with true if the group existed, once no responsive host accepts commands for it
      */
     public CompletableFuture<Boolean> delete(String name) {
         return host.request((deadlineNanos, reply) -> host.admin()
@@ -203,15 +217,21 @@ public final class RaftHost implements AutoCloseable {
                 .delete(name, deadlineNanos, Replies.onDone(reply, report -> reply.done(report.existed()))));
     }
 
-    /** Like {@link #delete}, and tells which effects were dropped. */
+    /**
+     * Deletes a group or a set of shards like {@link #delete}, and reports what was still pending.
+     *
+     * @return a future that completes with a report of the events, messages and timers that were discarded
+     */
     public CompletableFuture<DeletionReport> deleteAndReport(String name) {
         return host.request((deadlineNanos, reply) -> host.admin().deleter().delete(name, deadlineNanos, reply));
     }
 
     /**
-     * Replaces this host's stopped replica of a group by a fresh copy with a new member id. Completes when the group has given up the
-     * old one. With a number of {@link GroupType#replicas}, the copy may go to a host that has fewer. Fails with a
-     * {@link RaftException} unless the other replicas are a majority, since this one might hold the last copy of a command.
+     * Replaces this host's stopped replica of a group with a fresh copy that has a new member ID. If the group's type
+     * sets {@link GroupType#replicas}, the copy may be placed on a less loaded host. The other replicas must form a
+     * majority, because this replica might otherwise hold the only copy of a command.
+     *
+     * @return a future that completes when the group has removed the old replica, or fails with a {@link RaftException}
      */
     public CompletableFuture<@Nullable Void> repair(String name) {
         long deadlineNanos = requests().deadline(requests().timeout());
@@ -219,38 +239,57 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Starts a stopped replica again, with a new state machine; done when it has restored its snapshot. Nothing is done if it
-     * runs. Fails with a {@link RaftException} that has the reason if the replica cannot start.
+     * Restarts this host's stopped replica of a group with a new state machine. Has no effect if the replica is
+     * running.
      *
-     * @throws IllegalArgumentException if the group is neither declared nor recorded
+     * @return a future that completes when the replica has restored its snapshot, or fails with a {@link RaftException}
+     *     if it cannot start
+     * @throws IllegalArgumentException if the group is unknown to this host
      */
     public CompletableFuture<@Nullable Void> restart(String name) {
         ReplicaSlot slot = slot(name);
         return requests().withoutResult(reply -> host.restart(slot, reply));
     }
 
-    /** Completes once every declared group exists, and each replica here that has not stopped has a leader, or fails after the timeout. */
+    /**
+     * Returns a future that completes when every declared group exists and each of this host's replicas, except stopped
+     * ones, knows a leader. The future fails after the given timeout.
+     */
     public CompletableFuture<@Nullable Void> awaitLeaders(Duration timeout) {
         long deadlineNanos = requests().deadline(timeout);
         return requests().withoutResult(reply -> host.awaitLeaders(deadlineNanos, reply));
     }
 
-    /** What this host knows about itself and the groups, apart from those that run on other hosts only. Waits for a turn of each replica. */
+    /**
+     * Returns the status of this host and its groups, excluding groups that run only on other hosts. Blocks until each
+     * replica has reported its status.
+     */
     public HostStatus status() {
         return statusAsync().join();
     }
 
-    /** The same without waiting. */
+    /**
+     * Returns a future that completes with the status of this host and its groups. This is the non-blocking form of
+     * {@link #status()}.
+     */
     public CompletableFuture<HostStatus> statusAsync() {
         return host.status(host.replicas().own(), groups -> new HostStatus(id(), members(), groups));
     }
 
-    /** The {@link #status} of each host that answers within the request timeout, or five seconds if that is less. Needs no majority. */
+    /**
+     * Collects the {@link #status} of all hosts, which works even without a majority.
+     *
+     * @return a future that completes with the status of each host that responds within the request timeout, or within
+     *     five seconds if that is shorter
+     */
     public CompletableFuture<List<HostStatus>> statusOfAll() {
         return host.statusOfAll();
     }
 
-    /** What this host knows about one group; empty if it is neither declared nor recorded, or runs on other hosts only. */
+    /**
+     * Returns this host's status for one group, or an empty optional if the group is unknown or runs only on other
+     * hosts.
+     */
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
                 .filter(ReplicaSlot::concernsHost)
@@ -258,35 +297,46 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * The status of this host as a member of the cluster of hosts, with the warnings of its replicas. After a start, it is
-     * {@linkplain RaftStatus#isReady ready} only when each replica has caught up and votes. The host does not wait for a replica
-     * that has stopped, nor for one that has hung or known no leader for six request timeouts without progress. From then on, no
-     * single group makes it unready.
+     * Returns a future that completes with this host's Raft status as a member of the cluster of hosts, including the
+     * warnings of its replicas.
+     *
+     * <p>After a start, the host becomes {@linkplain RaftStatus#isReady ready} when each of its replicas has caught up
+     * and is a voter. It does not wait for a replica that has stopped, or that has been hung or leaderless without
+     * progress for six request timeouts. Once the host is ready, no single group makes it unready.
      */
     public CompletableFuture<RaftStatus> memberStatus() {
         return root.statusAsync();
     }
 
-    /** What each host reports as a member of the cluster of hosts, as {@link Raft#reports}. */
+    /**
+     * Collects a status report from every host, as described for {@link Raft#reports}.
+     *
+     * @return a future that completes with the reports, sorted by host ID
+     */
     public CompletableFuture<List<MemberReport>> reports() {
         return root.reports();
     }
 
     /**
-     * Asks all hosts, and tells whether every group keeps a majority that can commit without one of them. May take twice the
-     * {@link RaftHostBuilder#requestTimeout}.
+     * Checks whether the given host can be stopped now, by asking all hosts whether every group could still commit
+     * without it.
+     *
+     * @return a future that completes with the verdict within twice the {@link RaftHostBuilder#requestTimeout}
      */
     public CompletableFuture<StopCheck> canStop(long hostId) {
         return host.canStop(hostId);
     }
 
-    /** The names of the declared and the recorded groups, each with the name of its type. Does not wait. */
+    /**
+     * Returns all groups that this host declares or that the cluster has recorded, as a map from group name to type
+     * name. This method does not block.
+     */
     public Map<String, String> groups() {
         return host.replicas().slots().stream()
                 .collect(Collectors.toUnmodifiableMap(ReplicaSlot::name, ReplicaSlot::type));
     }
 
-    /** The names of the types that this host declares or has registered. */
+    /** Returns the names of the group types that this host has declared or registered. */
     public Set<String> types() {
         return Stream.concat(
                         declarations.all().stream().map(Declarations.Declared::type), declarations.types().stream())
@@ -294,7 +344,10 @@ public final class RaftHost implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The replicas that run on this host, by the names of their groups, for monitoring and administration. Does not wait. */
+    /**
+     * Returns the replicas that are running on this host, keyed by group name, for monitoring and administration. This
+     * method does not block.
+     */
     public Map<String, Raft<?, ?, ?>> replicas() {
         Map<String, Raft<?, ?, ?>> running = new TreeMap<>();
         for (ReplicaSlot slot : host.replicas().own()) {
@@ -307,76 +360,107 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * This host's replica of a group of any type, for monitoring and administration; empty unless it runs.
+     * Returns this host's replica of a group of any type, for monitoring and administration, or an empty optional if
+     * the replica is not running.
      *
-     * @throws IllegalArgumentException if the group is neither declared nor recorded
+     * @throws IllegalArgumentException if the group is unknown to this host
      */
     public Optional<Raft<?, ?, ?>> replica(String name) {
         GroupEngine<?, ?, ?> engine = slot(name).running();
         return engine == null ? Optional.empty() : Optional.of(new Raft<>(engine, true));
     }
 
-    /** When this host's certificate or one of its signers expires, as {@link Raft#certificateExpiry}. */
+    /**
+     * Returns the earliest expiry time in this host's TLS certificate chain, or an empty optional if it is unknown or
+     * TLS is not used.
+     *
+     * @see Raft#certificateExpiry
+     */
     public Optional<Instant> certificateExpiry() {
         return root.certificateExpiry();
     }
 
-    /** When the last backup of all groups was completed, as {@link Raft#lastBackup}. */
+    /**
+     * Returns the time at which the last backup of all groups was completed, or an empty optional if no backup is
+     * known.
+     *
+     * @see Raft#lastBackup
+     */
     public Optional<Instant> lastBackup() {
         return root.lastBackup();
     }
 
-    /** The version of the application on this host, as {@link Raft#applicationVersion}. */
+    /** Returns the {@link RaftHostBuilder#applicationVersion} with which this host was started. */
     public int applicationVersion() {
         return root.applicationVersion();
     }
 
-    /** The lowest application version of all hosts, as {@link Raft#lowestApplicationVersion}. */
+    /**
+     * Returns the lowest application version among all hosts, as last heard by this host.
+     *
+     * @see Raft#lowestApplicationVersion
+     */
     public int lowestApplicationVersion() {
         return root.lowestApplicationVersion();
     }
 
-    /** The {@link RaftHostBuilder#requestObserver}, for a library such as the store, which reports several requests as one. */
+    /**
+     * Returns the configured {@link RaftHostBuilder#requestObserver}, if any, so that a module such as the store can
+     * report several requests as one operation. For Coracle's own modules; applications do not need this method.
+     */
     public Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(host.root().settings().requestObserver);
     }
 
-    /** Asks all hosts, and tells where the groups run and what is being moved. */
+    /**
+     * Asks all hosts which groups they run, and which replicas are being moved.
+     *
+     * @return a future that completes with the placement of all groups
+     */
     public CompletableFuture<PlacementStatus> placement() {
         return host.placement();
     }
 
-    /** Spreads the leaders evenly over the hosts that keep up; gives how many have moved. Starts and joins do this by themselves. */
+    /**
+     * Distributes the leadership of the groups evenly across the hosts that are not lagging. This also happens
+     * automatically when a host starts or joins.
+     *
+     * @return a future that completes with the number of leadership transfers
+     */
     public CompletableFuture<Integer> balanceLeaders() {
         return host.balanceLeaders();
     }
 
     /**
-     * Writes a backup of all groups, for {@link StoppedHost#restore}. It has all that was acknowledged before the call, and each message
-     * between groups exactly once, also while groups are created, deleted and moved. For one group, call that method
-     * on its {@link #replica}.
+     * Writes a backup of all groups to a stream for {@link StoppedHost#restore}, and blocks until it is complete. The
+     * backup contains every command that was acknowledged before the call. It contains each message between groups
+     * exactly once, even if groups are being created, deleted or moved. To back up a single group, call
+     * {@link Raft#backup} on its {@link #replica}.
      *
-     * @param out stays open
-     * @throws IOException what the stream throws, or if a group cannot be fetched. Where groups are created or placed at run time, they come from any host
+     * @param out the stream to write to, which is not closed
+     * @throws IOException if writing fails, or if a group cannot be fetched from another host, which is necessary for
+     *     groups that are created or placed at run time
      * @throws StorageException if a snapshot cannot be read
-     * @throws RaftException if the groups run on every host, and the hosts or a group have no leader, or its replica does not run here
+     * @throws RaftException if the groups run on every host, and either a leader is missing or a replica is not running
+     *     on this host
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         backup(GroupSelection.matching(group -> true), out);
     }
 
     /**
-     * Writes a backup of some groups in the same format, for example of all but one that has stopped. A restore needs all shards
-     * of a set, but can take them from several backups.
+     * Writes a backup of the named groups in the format of {@link #backup(OutputStream)}, for example to leave out a
+     * group that has stopped. A restore needs all shards of a set, but can take them from several backups.
      *
-     * @throws IllegalArgumentException if there is no group of such a name
+     * @throws IllegalArgumentException if one of the groups does not exist
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException, StorageException {
         backup(GroupSelection.of(groups), out);
     }
 
     private void backup(GroupSelection selection, OutputStream out) throws IOException, StorageException {
-        // Such groups may serve while the catalogue cannot be read.
+        // Groups with assigned hosts may be available even when the catalogue cannot be read, so back them up through a
+        // client.
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
                         .map(ReplicaSlot::row)
@@ -422,7 +506,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** A client that asks this host first, and shows its certificate. */
+    /** Opens a client that contacts this host first and uses this host's TLS certificate. */
     private HostClient openClient() {
         HostClient.Builder builder = HostClient.builder()
                 .addresses(raftAddress())
@@ -454,46 +538,60 @@ public final class RaftHost implements AutoCloseable {
                 null);
     }
 
-    /** This host's id. */
+    /** Returns this host's ID. */
     public long id() {
         return root.id();
     }
 
-    /** The address that the other hosts use, with the port that was bound. */
+    /**
+     * Returns the {@code host:port} address at which other hosts reach this host, with the port that was actually
+     * bound.
+     */
     public String raftAddress() {
         return root.raftAddress();
     }
 
-    /** The hosts, ascending by id, as of the last configuration that this host has applied. */
+    /** Returns the cluster's hosts, sorted by ID, as of the last membership change that this host has applied. */
     public List<Member> members() {
         return root.members();
     }
 
-    /** The cluster's name. */
+    /** Returns the name of this host's cluster. */
     public String clusterName() {
         return root.clusterName();
     }
 
-    /** The id of the cluster of hosts. Each group has another one. */
+    /** Returns the ID of the cluster of hosts. Each group has its own, different cluster ID. */
     public long clusterId() {
         return root.clusterId();
     }
 
-    /** Leaves all groups and then the cluster for good, and stops, as {@link Raft#leave}. May take as long as {@link #remove}. */
+    /**
+     * Permanently leaves all groups and the cluster, and then stops this host; see {@link Raft#leave}. This may take as
+     * long as {@link #remove}.
+     *
+     * @return a future that completes when this host has stopped
+     */
     public CompletableFuture<@Nullable Void> leave() {
         long deadlineNanos = requests().deadline(removalTimeout());
         return requests().withoutResult(reply -> host.root().departure().leave(deadlineNanos, reply));
     }
 
     /**
-     * Removes a host from all groups and then from the cluster, as {@link Raft#remove}. May take the {@link
-     * RaftHostBuilder#requestTimeout}, and as long again for every 32 groups.
+     * Removes a host from all groups and then from the cluster; see {@link Raft#remove}. The timeout is one
+     * {@link RaftHostBuilder#requestTimeout}, plus another for every 32 groups.
+     *
+     * @return a future that completes when the host has been removed
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
         return hostId == id() ? leave() : requests().sendVoid(new RemoveTask(hostId), removalTimeout());
     }
 
-    /** Moves all replicas off a host, as {@link HostClient#drain}. */
+    /**
+     * Demotes a host to a learner and moves its replicas to the other hosts, as described for {@link HostClient#drain}.
+     *
+     * @return a future that completes when all replicas have moved
+     */
     public CompletableFuture<@Nullable Void> drain(long hostId) {
         return requests().sendVoid(MemberChanges.none().demote(hostId).task(), removalTimeout());
     }
@@ -503,12 +601,21 @@ public final class RaftHost implements AutoCloseable {
                 requests().timeout(), Math.min(host.replicas().slots().size(), CatalogueState.MAX_REPLICAS));
     }
 
-    /** Completes when the host and all its replicas are down, as {@link Raft#stopped}. */
+    /**
+     * Returns a future that completes with the stop reason when this host and all its replicas have stopped.
+     *
+     * @see Raft#stopped
+     */
     public CompletableFuture<StopReason> stopped() {
         return root.stopped();
     }
 
-    /** Hands all leaderships over at once, stops all replicas and the host, and waits until they are down. See {@link Raft#close}. */
+    /**
+     * Transfers the leadership of all groups concurrently, stops all replicas and this host, and blocks until they are
+     * down.
+     *
+     * @see Raft#close
+     */
     @Override
     public void close() {
         host.close();

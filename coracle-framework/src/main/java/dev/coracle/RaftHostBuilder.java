@@ -24,9 +24,9 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
 /**
- * Collects the groups of a {@link RaftHost} and the settings that they share, and starts it. Only {@link #raftAddress} and {@link
- * #dataDirectory} have no default. Hosts found, join and leave their cluster by the rules for the members of a {@link
- * RaftBuilder}.
+ * Configures and starts a {@link RaftHost}: the groups that it runs, and the settings that they share. Only
+ * {@link #raftAddress} and {@link #dataDirectory} are required. Hosts bootstrap, join and leave a cluster in the same
+ * way as the members of a {@link RaftBuilder}.
  */
 public final class RaftHostBuilder {
     private final Settings<CatalogueCommand, String, Catalogue> settings =
@@ -42,12 +42,16 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Declares a group, with a replica on every host unless its type has a number of {@link GroupType#replicas}. A later start may declare more groups, also on one host after the other.
-     * Each host runs the recorded groups whose types it has. It reports its replicas of the others as stopped, and keeps their
-     * files. So a group of a new type serves once a majority of the hosts have declared it.
+     * Declares a group for this host to run. The group has a replica on every host, unless its type sets
+     * {@link GroupType#replicas}.
+     *
+     * <p>More groups can be declared at a later start, including in a rolling restart. A host runs every recorded group
+     * whose type it knows. It reports its replicas of other groups as stopped, and keeps their files. A group of a new
+     * type therefore becomes available once a majority of the hosts have declared it.
      *
      * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
-     * @throws IllegalArgumentException if the name is invalid or taken, or the host would have more than 256 groups
+     * @throws IllegalArgumentException if the name is invalid or already in use, or the host would have more than 256
+     *     groups
      */
     public RaftHostBuilder group(String name, GroupType<?, ?, ?> type) {
         declarations = declarations.withGroup(name, type.settings());
@@ -55,10 +59,11 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Declares the groups {@code name/0} to {@code name/(count - 1)}, among which {@link Shards} chooses by key; otherwise as
-     * {@link #group}.
+     * Declares a set of shards: the groups {@code name/0} to {@code name/(count - 1)}, among which {@link Shards}
+     * selects by key. Each shard behaves like a group declared with {@link #group}.
      *
-     * @param count at least 1; the cluster records it, and a start with another number fails
+     * @param count the number of shards, at least 1. The cluster records it, and a later start with a different number
+     *     fails
      */
     public RaftHostBuilder shards(String name, GroupType<?, ?, ?> type, int count) {
         declarations = declarations.withShards(name, type.settings(), count);
@@ -66,8 +71,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Registers a type for groups that are {@linkplain RaftHost#create created} at run time. The start asks it for one state machine
-     * and its listeners, with the type's name as that of the group, and does not use them.
+     * Registers a type for groups that are {@linkplain RaftHost#create created} at run time. At startup, the host
+     * creates one state machine and its listeners from the type, passing the type's name as the group name, and then
+     * discards them.
      */
     public RaftHostBuilder type(GroupType<?, ?, ?> type) {
         declarations = declarations.withType(type.settings());
@@ -75,8 +81,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * The failure domain of this host, such as an availability zone or a rack. Groups with a number of {@link GroupType#replicas}
-     * are spread so that they survive the loss of one zone, if there are enough zones. By default a host is a zone by itself.
+     * Sets this host's failure domain, such as an availability zone or a rack. Groups that set
+     * {@link GroupType#replicas} are spread so that they survive the loss of one zone, if there are enough zones. By
+     * default, each host is its own zone.
      *
      * @param value 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
      */
@@ -86,113 +93,155 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Lets replicas in a {@link #zone} lead the groups that have a number of {@link GroupType#replicas}, once all hosts name that
-     * zone. By default the leaders spread over all hosts.
+     * Sets the preferred {@link #zone} for the leaders of groups that set {@link GroupType#replicas}. It takes effect
+     * once all hosts are configured with the same value. By default, leaders are spread across all hosts.
      */
     public RaftHostBuilder leaderZone(String value) {
         settings.leaderZone = GroupNames.require("leaderZone", value);
         return this;
     }
 
-    /** How exceptions name the settings. See {@link RaftBuilder#settingNames}. */
+    /**
+     * Sets how error messages name the settings, for a program that exposes them under other names. See
+     * {@link RaftBuilder#settingNames}.
+     */
     public RaftHostBuilder settingNames(UnaryOperator<String> value) {
         root.settingNames(value);
         return this;
     }
 
-    /** The address to listen on, for all groups. See {@link RaftBuilder#raftAddress}. */
+    /**
+     * Sets the {@code host:port} address on which this host listens for all groups. See
+     * {@link RaftBuilder#raftAddress}.
+     */
     public RaftHostBuilder raftAddress(String value) {
         root.raftAddress(value);
         return this;
     }
 
-    /** The address that other hosts use. See {@link RaftBuilder#advertiseAddress}. */
+    /**
+     * Sets the address at which other hosts reach this host, if it differs from the listen address. See
+     * {@link RaftBuilder#advertiseAddress}.
+     */
     public RaftHostBuilder advertiseAddress(String value) {
         root.advertiseAddress(value);
         return this;
     }
 
-    /** Where the host keeps its identity and the files of all groups. See {@link RaftBuilder#dataDirectory}. */
+    /**
+     * Sets the directory in which this host stores its identity and the data of all groups. See
+     * {@link RaftBuilder#dataDirectory}.
+     */
     public RaftHostBuilder dataDirectory(Path value) {
         root.dataDirectory(value);
         return this;
     }
 
-    /** An empty directory founds a cluster, unless a companion has one. This is the default. See {@link RaftBuilder#bootstrap(String...)}. */
+    /**
+     * Bootstraps a new cluster if the data directory is empty, unless a host at one of the given addresses already
+     * belongs to a cluster. This is the default start mode. See {@link RaftBuilder#bootstrap(String...)}.
+     */
     public RaftHostBuilder bootstrap(String... companionAddresses) {
         root.bootstrap(companionAddresses);
         return this;
     }
 
-    /** An empty directory joins the hosts at these addresses, and gets its share of the replicas. See {@link RaftBuilder#join}. */
+    /**
+     * Joins the cluster of the hosts at the given addresses if the data directory is empty. The new host then receives
+     * its share of the replicas. See {@link RaftBuilder#join}.
+     */
     public RaftHostBuilder join(String... hostAddresses) {
         root.join(hostAddresses);
         return this;
     }
 
-    /** With {@link #join}: takes the place of a lost host in all groups. See {@link RaftBuilder#replaces}. */
+    /**
+     * Makes a host that {@linkplain #join joins} replace the given permanently lost host in all groups. See
+     * {@link RaftBuilder#replaces}.
+     */
     public RaftHostBuilder replaces(long hostId) {
         root.replaces(hostId);
         return this;
     }
 
-    /** An empty directory becomes one of these first hosts, whose ids are below 2^32. See {@link RaftBuilder#members}. */
+    /**
+     * Bootstraps a new cluster from a static list of initial hosts, if the data directory is empty. Host IDs must be
+     * below 2^32. See {@link RaftBuilder#members}.
+     */
     public RaftHostBuilder members(List<Member> hosts) {
         root.members(hosts);
         return this;
     }
 
-    /** One setting for all hosts, whatever their directories hold. See {@link RaftBuilder#founders}. */
+    /**
+     * Sets the addresses of the cluster's initial hosts (founders), and lets this host decide automatically whether to
+     * bootstrap or join. All hosts can use the same setting at every start. See {@link RaftBuilder#founders}.
+     */
     public RaftHostBuilder founders(String... addresses) {
         root.founders(addresses);
         return this;
     }
 
-    /** Which of {@link #members} this host is. See {@link RaftBuilder#id}. */
+    /**
+     * Sets which entry of the {@link #members} list is this host, for when the address does not identify it. See
+     * {@link RaftBuilder#id}.
+     */
     public RaftHostBuilder id(long value) {
         root.id(value);
         return this;
     }
 
-    /** The name of the cluster. See {@link RaftBuilder#clusterName}. */
+    /** Sets the cluster's name, which must be the same on all hosts. See {@link RaftBuilder#clusterName}. */
     public RaftHostBuilder clusterName(String value) {
         root.clusterName(value);
         return this;
     }
 
-    /** Whether an empty directory is refused. See {@link RaftBuilder#requireData}. */
+    /**
+     * Sets whether the start fails if the data directory is empty, for example because a volume was not mounted. See
+     * {@link RaftBuilder#requireData}.
+     */
     public RaftHostBuilder requireData(boolean value) {
         root.requireData(value);
         return this;
     }
 
-    /** Releases a founder that another cluster has stopped. See {@link RaftBuilder#ignoreCluster}. */
+    /**
+     * Allows a bootstrapped host to start although another cluster with the same name, and the given ID, expects a host
+     * at its address. See {@link RaftBuilder#ignoreCluster}.
+     */
     public RaftHostBuilder ignoreCluster(String clusterId) {
         root.ignoreCluster(clusterId);
         return this;
     }
 
-    /** The default timeout of requests. See {@link RaftBuilder#requestTimeout}. */
+    /** Sets the timeout for requests that do not specify their own. See {@link RaftBuilder#requestTimeout}. */
     public RaftHostBuilder requestTimeout(Duration value) {
         root.requestTimeout(value);
         return this;
     }
 
-    /** The length of a tick in all groups. See {@link RaftBuilder#tickInterval}. */
+    /**
+     * Sets the duration of a tick, the time unit for election timeouts and heartbeats in all groups. See
+     * {@link RaftBuilder#tickInterval}.
+     */
     public RaftHostBuilder tickInterval(Duration value) {
         root.tickInterval(value);
         return this;
     }
 
-    /** How many ticks a follower waits for its leader. See {@link RaftBuilder#electionTicks}. */
+    /**
+     * Sets the election timeout: the number of ticks that a follower waits to hear from the leader. See
+     * {@link RaftBuilder#electionTicks}.
+     */
     public RaftHostBuilder electionTicks(int value) {
         root.electionTicks(value);
         return this;
     }
 
     /**
-     * How many ticks lie between two heartbeats. Heartbeats are most of an idle host's work, so the default is 2, or 1 if {@link
-     * #electionTicks} is less than 10. See {@link RaftBuilder#heartbeatTicks}.
+     * Sets the number of ticks between a leader's heartbeats. Heartbeats are most of an idle host's work, so the
+     * default is 2, or 1 if {@link #electionTicks} is less than 10. See {@link RaftBuilder#heartbeatTicks}.
      */
     public RaftHostBuilder heartbeatTicks(int value) {
         root.heartbeatTicks(value);
@@ -200,122 +249,170 @@ public final class RaftHostBuilder {
         return this;
     }
 
-    /** The application's version, which the cluster requires for all groups at once. See {@link RaftBuilder#applicationVersion}. */
+    /**
+     * Sets the version number of the application. The cluster's required version applies to all groups. See
+     * {@link RaftBuilder#applicationVersion}.
+     */
     public RaftHostBuilder applicationVersion(int value) {
         root.applicationVersion(value);
         return this;
     }
 
-    /** How many snapshots of all groups may travel at once. See {@link RaftBuilder#maxSnapshotTransfers}. */
+    /**
+     * Sets the maximum number of concurrent snapshot transfers across all groups. See
+     * {@link RaftBuilder#maxSnapshotTransfers}.
+     */
     public RaftHostBuilder maxSnapshotTransfers(int value) {
         root.maxSnapshotTransfers(value);
         return this;
     }
 
-    /** How fast the snapshots of all groups may travel. See {@link RaftBuilder#snapshotBytesPerSecond}. */
+    /**
+     * Sets the bandwidth limit for snapshot transfers across all groups, in bytes per second. See
+     * {@link RaftBuilder#snapshotBytesPerSecond}.
+     */
     public RaftHostBuilder snapshotBytesPerSecond(long value) {
         root.snapshotBytesPerSecond(value);
         return this;
     }
 
-    /** The size of the files of the shared log. See {@link RaftBuilder#segmentBytes}. */
+    /**
+     * Sets the size of each segment file of the shared write-ahead log, in bytes. See {@link RaftBuilder#segmentBytes}.
+     */
     public RaftHostBuilder segmentBytes(int value) {
         root.segmentBytes(value);
         return this;
     }
 
-    /** How many bytes of requests may be pending in all groups, a quarter of them in one. See {@link RaftBuilder#maxPendingBytes}. */
+    /**
+     * Sets the maximum total size of in-flight requests across all groups, in bytes. A single group may use a quarter
+     * of it. See {@link RaftBuilder#maxPendingBytes}.
+     */
     public RaftHostBuilder maxPendingBytes(long value) {
         root.maxPendingBytes(value);
         return this;
     }
 
-    /** Whether this host's clients send a query to a second leader, as {@link RaftClient.Builder#repeatLostQueries}. Default true. */
+    /**
+     * Sets whether this host's clients retry a query on the next leader if the first leader fails before it responds.
+     * The default is true. See {@link RaftClient.Builder#repeatLostQueries}.
+     */
     public RaftHostBuilder repeatLostQueries(boolean value) {
         root.repeatLostQueries(value);
         return this;
     }
 
-    /** Skips a command that stops a state machine; the cluster id in the argument selects the group. See {@link RaftBuilder#skipEntry}. */
+    /**
+     * Skips a log entry whose command crashes a state machine (a poison command). The cluster ID in the argument
+     * selects the group. See {@link RaftBuilder#skipEntry}.
+     */
     public RaftHostBuilder skipEntry(String entry) {
         root.skipEntry(entry);
         return this;
     }
 
-    /** Publishes a topic for all groups that this host leads, as {@link RaftBuilder#publisher}. Up to eight of them call it at once. */
+    /**
+     * Registers the publisher for a topic's events, for all groups that this host leads. Up to eight groups call the
+     * publisher concurrently. See {@link RaftBuilder#publisher}.
+     */
     public <T> RaftHostBuilder publisher(Topic<T> topic, Publisher<T> publisher) {
         root.publisher(topic, publisher);
         return this;
     }
 
-    /** Hears of the hosts, their leader and this host's end. See {@link RaftBuilder#listener}. */
+    /**
+     * Adds a listener that is notified of membership and leadership changes in the cluster of hosts, and of this host's
+     * shutdown. See {@link RaftBuilder#listener}.
+     */
     public RaftHostBuilder listener(RaftListener value) {
         root.listener(value);
         return this;
     }
 
-    /** Whether the process may end while the host runs. See {@link RaftBuilder#daemonThreads}. */
+    /** Sets whether the JVM may exit while this host is running. See {@link RaftBuilder#daemonThreads}. */
     public RaftHostBuilder daemonThreads(boolean value) {
         root.daemonThreads(value);
         return this;
     }
 
-    /** Where the callbacks of all groups' futures run. See {@link RaftBuilder#callbackExecutor}. */
+    /**
+     * Sets the executor that runs the callbacks of futures for all groups. See {@link RaftBuilder#callbackExecutor}.
+     */
     public RaftHostBuilder callbackExecutor(Executor value) {
         root.callbackExecutor(value);
         return this;
     }
 
-    /** Hears what the shared log and the snapshots do on the disk. See {@link RaftBuilder#storageObserver}. */
+    /**
+     * Sets an observer for the disk operations of the shared log and the snapshots. See
+     * {@link RaftBuilder#storageObserver}.
+     */
     public RaftHostBuilder storageObserver(StorageObserver value) {
         root.storageObserver(value);
         return this;
     }
 
-    /** Hears of the requests through this host's clients and replicas. See {@link RaftBuilder#requestObserver(RequestObserver)}. */
+    /**
+     * Sets an observer that is notified of each request made through this host's clients and replicas. See
+     * {@link RaftBuilder#requestObserver(RequestObserver)}.
+     */
     public RaftHostBuilder requestObserver(RequestObserver value) {
         root.requestObserver(value);
         return this;
     }
 
-    /** How long a key is kept in groups whose types have no {@link GroupType#keepKeys} of their own. See {@link RaftBuilder#keepKeys}. */
+    /**
+     * Sets how long idempotency keys (request keys) are retained in groups whose type does not set
+     * {@link GroupType#keepKeys}. See {@link RaftBuilder#keepKeys}.
+     */
     public RaftHostBuilder keepKeys(Duration value) {
         root.keepKeys(value);
         return this;
     }
 
-    /** Encrypts all connections. See {@link RaftBuilder#tls(ServerCredentials, ChannelCredentials)}. */
+    /**
+     * Enables TLS for all connections, using gRPC credentials. See
+     * {@link RaftBuilder#tls(ServerCredentials, ChannelCredentials)}.
+     */
     public RaftHostBuilder tls(ServerCredentials server, ChannelCredentials channel) {
         root.tls(server, channel);
         return this;
     }
 
-    /** Encrypts all connections, and has each host prove who it is. See {@link RaftBuilder#tls(TlsFiles)}. */
+    /**
+     * Enables mutual TLS for all connections, using the given certificate files. See {@link RaftBuilder#tls(TlsFiles)}.
+     */
     public RaftHostBuilder tls(TlsFiles files) {
         root.tls(files);
         return this;
     }
 
-    /** Whether others may do only what their certificates say. See {@link RaftBuilder#certificateRoles}. */
+    /**
+     * Sets whether TLS peers are authorized by the role in their certificate. See {@link RaftBuilder#certificateRoles}.
+     */
     public RaftHostBuilder certificateRoles(boolean value) {
         root.certificateRoles(value);
         return this;
     }
 
     /**
-     * Starts the host, as {@link RaftBuilder#start()} starts a member, and the replicas that its directory has. New groups are
-     * created as soon as a majority of the hosts runs; their requests wait for that until their deadlines. A replica that cannot
-     * start does not fail the start: {@link RaftHost#status} reports it.
+     * Starts the host and the replicas in its data directory. This method blocks as described for
+     * {@link RaftBuilder#start()}. New groups are created as soon as a majority of the hosts is running, and requests
+     * to them wait for that until their timeout. A replica that cannot start does not fail the host's start, but is
+     * reported by {@link RaftHost#status}.
      *
-     * @throws IllegalArgumentException if a value breaks a rule, naming the field, the value and the rule
-     * @throws StartException if the host may not or cannot start, for example because a declaration contradicts a recorded one
-     * @throws StorageException if the disk fails, or the shared log is damaged
+     * @return the running host
+     * @throws IllegalArgumentException if a setting is invalid; the message names the setting, its value and the
+     *     constraint
+     * @throws StartException if the host cannot start or is not allowed to, for example because a group's declaration
+     *     contradicts the recorded one
+     * @throws StorageException if disk I/O fails or the shared log is damaged
      */
     public RaftHost start() throws StartException, StorageException {
         return start(World.real());
     }
 
-    /** Starts the host in another world, a simulated one for example; otherwise as {@link #start()}. */
+    /** Starts the host like {@link #start()}, but in the given runtime environment, such as a simulation. */
     public RaftHost start(World world) throws StartException, StorageException {
         Settings<CatalogueCommand, String, Catalogue> checked = settings.copy();
         checked.setMachine(new Catalogue());

@@ -4,35 +4,42 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Hears what happens to a member. Registered by {@link RaftBuilder#listener}. All methods are called by one thread of the
- * member's own, one after the other, so a slow one delays the next ones and nothing else; what it throws is logged. News that
- * are outdated when their turn comes are left out.
+ * Receives notifications about a member's leadership, membership and shutdown. Register it with
+ * {@link RaftBuilder#listener}. All methods are called sequentially on one dedicated thread, so a slow listener delays
+ * only later notifications. Exceptions are logged, and notifications that have become outdated before delivery are
+ * skipped.
  *
- * <p>What must run on the leader alone begins in {@link #onLeadershipGained} and ends in {@link #onLeadershipLost}. For a
- * moment another member may lead already while this one has not heard of that: work that must not be done twice passes the
- * term along, and its receiver refuses what comes with a lower term than it has seen.
+ * <p>Start leader-only work in {@link #onLeadershipGained}, and stop it in {@link #onLeadershipLost}. Another member
+ * may become leader before this member learns of it. If the work must never run twice, pass the term to the external
+ * resource as a fencing token, and have the resource reject lower terms.
  */
 public interface RaftListener {
     /**
-     * This member leads, and its state has everything that was acknowledged by the leaders before.
+     * Called when this member has become the leader, and its state includes every command that earlier leaders
+     * acknowledged.
      *
-     * @param term greater than that of all leaders before, on any member; across a restore or recovery as far as
-     *     {@link StoppedMember#beginNewCluster} says
+     * @param term the new term, which is greater than that of any earlier leader. For terms after a restore or
+     *     recovery, see {@link StoppedMember#beginNewCluster}
      */
     default void onLeadershipGained(long term) {}
 
-    /** This member, which had gained leadership in {@code term}, leads no more, or has stopped. */
+    /** Called when this member, which became the leader in the given term, has lost its leadership or has stopped. */
     default void onLeadershipLost(long term) {}
 
-    /** Another member leads, as far as this one knows, or none is known to. */
+    /**
+     * Called when this member learns of a different leader, or no longer knows a leader.
+     *
+     * @param leader the new leader, or an empty optional if none is known
+     */
     default void onLeaderChanged(Optional<Member> leader) {}
 
     /**
-     * A member was added or removed, votes from now on or no more, or has another address; {@code members} is what {@link
-     * Raft#members} returns.
+     * Called when a member has been added, removed, promoted or demoted, or has changed its address.
+     *
+     * @param members the new membership, as returned by {@link Raft#members}
      */
     default void onMembersChanged(List<Member> members) {}
 
-    /** This member is down. Nothing follows. */
+    /** Called when this member has stopped. This is the last notification. */
     default void onStopped(StopReason reason) {}
 }

@@ -3,52 +3,65 @@ package dev.coracle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears of each request of this process, for traces. {@code RequestObservations} in {@code coracle-metrics} implements it with
- * Micrometer. It learns none of the application's data, such as commands, keys, names of locks or texts of refusals.
+ * Observes the requests that this process makes, for tracing and metrics. {@code RequestObservations} in
+ * {@code coracle-metrics} implements it with Micrometer. An observer never sees application data, such as commands,
+ * keys, lock names or refusal messages.
  *
- * <p>No method may block, since it may run on a thread that all groups share. What one throws is logged once, and does not affect the request.
+ * <p>The methods must not block, because they may run on a thread that all groups share. An exception is logged once,
+ * and does not affect the request.
  */
 @FunctionalInterface
 public interface RequestObserver {
-    /** What a request is. Later versions may add kinds. */
+    /** The kind of an observed request. Later versions may add constants. */
     enum Kind {
-        /** A command, the opening of a session, or a write to the store. */
+        /** A request that writes: a command, the opening of a session, or a write to the store. */
         COMMAND,
-        /** A query or a read. */
+        /** A read-only request: a query or a read. */
         QUERY,
-        /** The wait for a lock, a permit, or the leadership of an election. */
+        /** An attempt to acquire a lock, a semaphore permit, or the leadership of an election. */
         LOCK,
-        /** The release of one of those. */
+        /** The release of a lock, a semaphore permit, or the leadership of an election. */
         UNLOCK
     }
 
-    /** The course of one request. Coracle's threads call it one at a time. */
+    /** Receives the events of one request, from its start to its end. The methods are never called concurrently. */
     interface Trace {
-        /** The outcome of a request that has succeeded. */
+        /** The outcome that {@link #onEnd} receives for a successful request. */
         String OK = "OK";
 
-        /** The outcome of a wait for a lock that the caller has given up, or whose time has passed. */
+        /**
+         * The outcome that {@link #onEnd} receives if the caller canceled a lock acquisition, or its wait timed out.
+         */
         String NOT_ACQUIRED = "NOT_ACQUIRED";
 
-        /** The request goes to the member with this id, or relies on it as the leader. On hosts it is the host's id. */
+        /**
+         * Called when the request is sent to the given member, or relies on that member as the leader.
+         *
+         * @param id the member's ID, or the host's ID for a hosted group
+         */
         void onLeader(long id);
 
-        /** The request is tried again, for a reason such as {@code NOT_LEADER}. */
+        /**
+         * Called when the request is retried.
+         *
+         * @param reason the reason for the retry, such as {@code NOT_LEADER}
+         */
         void onRetry(String reason);
 
         /**
-         * The last call.
+         * Called when the request has finished. This is the last call for the request.
          *
-         * @param outcome one of the two constants, or the name of the kind of a {@link RaftException} or {@code StoreException}
+         * @param outcome {@link #OK}, {@link #NOT_ACQUIRED}, or the name of the kind of a {@link RaftException} or
+         *     {@code StoreException}
          */
         void onEnd(String outcome);
     }
 
     /**
-     * Called on the thread that makes a request.
+     * Called on the requesting thread when a request starts.
      *
-     * @param group the name of a host's group, and otherwise {@code application} or {@code store}
-     * @return null to hear no more of this request
+     * @param group the name of the hosted group, or otherwise {@code application} or {@code store}
+     * @return the trace that receives the request's further events, or null to ignore the request
      */
     @Nullable
     Trace onStart(Kind kind, String group);

@@ -1,22 +1,22 @@
 package dev.coracle;
 
 /**
- * Names a {@link ClientSession} of one cluster, for whoever wants to go on with it elsewhere.
+ * Identifies a {@link ClientSession}, so that the session can be resumed in another process or after a restart.
  *
- * @param index where in the log it was opened, which no other session of the cluster has
- * @param nonce what tells the sessions of one cluster from those of another that began anew
+ * @param index the log index at which the session was opened, which is unique within its cluster
+ * @param nonce a random number that distinguishes the session from one with the same index in a re-created cluster
  */
 public record SessionId(long index, long nonce) {
-    /** Two numbers in hex with a point between: what {@link #parse} reads. */
+    /** Returns this ID as two hexadecimal numbers separated by a dot, the format that {@link #parse} accepts. */
     @Override
     public String toString() {
         return Long.toHexString(index) + "." + Long.toHexString(nonce);
     }
 
     /**
-     * Reads what {@link #toString} wrote.
+     * Parses a session ID in the format of {@link #toString}.
      *
-     * @throws IllegalArgumentException if the text is no session's
+     * @throws IllegalArgumentException if the string is not a valid session ID
      */
     public static SessionId parse(String text) {
         int point = text.indexOf('.');

@@ -11,17 +11,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of the groups {@code NAME/0} to {@code NAME/(count - 1)}, chosen by a key. A key's shard is the unsigned CRC32C
- * of its bytes modulo the number of shards, which never changes. Nothing is atomic across shards. Thread-safe.
+ * The clients for a set of shards, which are the groups {@code NAME/0} to {@code NAME/(count - 1)}. A key's shard is
+ * the unsigned CRC32C of the key's bytes modulo the number of shards, which never changes. Operations are not atomic
+ * across shards. This class is thread-safe.
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public final class Shards<C, R extends @Nullable Object> {
     private final String name;
     private final List<RaftClient<C, R>> clients;
 
-    /** Gets each shard's client by its group's name. */
+    /** Creates the set, and obtains each shard's client by its group name. */
     Shards(String name, int count, Function<String, RaftClient<C, R>> clientOfGroup) {
         this.name = name;
         clients = IntStream.range(0, count)
@@ -29,47 +30,49 @@ public final class Shards<C, R extends @Nullable Object> {
                 .toList();
     }
 
-    /** The client of a key's shard. The key's bytes are its UTF-8. */
+    /** Returns the client for the shard that owns the given key. The key is hashed as UTF-8. */
     public RaftClient<C, R> of(String key) {
         return clients.get(indexOf(key));
     }
 
-    /** The client of a key's shard. */
+    /** Returns the client for the shard that owns the given binary key. */
     public RaftClient<C, R> of(byte[] key) {
         return clients.get(indexOf(key));
     }
 
-    /** The client of a key's shard. The key has eight bytes, the most significant first. */
+    /**
+     * Returns the client for the shard that owns the given key. The key is hashed as eight bytes in big-endian order.
+     */
     public RaftClient<C, R> of(long key) {
         return clients.get(indexOf(key));
     }
 
-    /** The index of the shard that {@link #of(String)} chooses. */
+    /** Returns the index of the shard that owns the given key, which is the shard that {@link #of(String)} selects. */
     public int indexOf(String key) {
         return indexOf(key.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The index of the shard that {@link #of(byte[])} chooses. */
+    /** Returns the index of the shard that owns the given key, which is the shard that {@link #of(byte[])} selects. */
     public int indexOf(byte[] key) {
         CRC32C checksum = new CRC32C();
         checksum.update(key);
         return (int) (checksum.getValue() % clients.size());
     }
 
-    /** The index of the shard that {@link #of(long)} chooses. */
+    /** Returns the index of the shard that owns the given key, which is the shard that {@link #of(long)} selects. */
     public int indexOf(long key) {
         return indexOf(ByteBuffer.allocate(Long.BYTES).putLong(key).array());
     }
 
-    /** The clients of all shards, by index. */
+    /** Returns the clients of all shards, ordered by shard index. */
     public List<RaftClient<C, R>> all() {
         return clients;
     }
 
     /**
-     * The name of a shard's group, as {@link RaftHost#replica} takes it.
+     * Returns the group name of the shard with the given index, which can be passed to {@link RaftHost#replica}.
      *
-     * @throws IndexOutOfBoundsException if there is no such shard
+     * @throws IndexOutOfBoundsException if there is no shard with this index
      */
     public String groupName(int index) {
         return GroupNames.shard(name, Objects.checkIndex(index, clients.size()));

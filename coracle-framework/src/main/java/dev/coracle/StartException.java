@@ -3,49 +3,55 @@ package dev.coracle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node may not, or cannot, start: the text says why, and what to do. What a broken disk or a damaged file does is a
- * {@link dev.coracle.node.StorageException} instead.
+ * Thrown if a member or host cannot start, or is not allowed to. The message gives the reason and the remedy. Disk
+ * failures and damaged files cause a {@link dev.coracle.node.StorageException} instead.
  */
 public final class StartException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** Why a node does not start. */
+    /** The reason why a member or host did not start. */
     public enum Kind {
         /**
-         * What was asked contradicts what the data directory holds: another id, another cluster, or a state machine that
-         * cannot restore the snapshot; what that threw is the cause then.
+         * The configuration contradicts the data directory: the ID or cluster differs, or the state machine cannot
+         * restore the snapshot. In the last case, the state machine's exception is the cause.
          */
         CONTRADICTION,
-        /** The address to listen on cannot be used. */
+        /** The listen address cannot be used, for example because the port is taken. */
         ADDRESS,
-        /** Another node uses the data directory. */
+        /** Another member is using the data directory. */
         IN_USE,
-        /** The data directory is empty, and {@link RaftBuilder#requireData} was set. */
+        /**
+         * The data directory is empty although data was expected, for example because {@link RaftBuilder#requireData}
+         * is set.
+         */
         NO_DATA,
-        /** The other members know this id with another data directory, or another cluster has stopped this founder. */
+        /**
+         * The other members know this member's ID with a different data directory, or this member bootstrapped a
+         * cluster while another cluster expects a member at its address.
+         */
         IDENTITY,
-        /** The node has left its cluster, or was removed. */
+        /** The member has left its cluster or was removed from it. */
         LEFT,
-        /** The cluster refuses the node for another reason. */
+        /** The cluster rejected the member for a reason that no other constant covers. */
         REFUSED,
-        /** The cluster could not be reached, or has no leader. */
+        /** The cluster to join was unreachable or had no leader. */
         UNREACHABLE
     }
 
     private final Kind kind;
 
-    /** Creates an exception with a cause, which may be null. */
+    /** Creates an exception with the given kind, detail message and cause. The cause may be null. */
     public StartException(Kind kind, String text, @Nullable Throwable cause) {
         super(text, cause);
         this.kind = kind;
     }
 
-    /** Creates an exception without a cause. */
+    /** Creates an exception with the given kind and detail message. */
     public StartException(Kind kind, String text) {
         this(kind, text, null);
     }
 
-    /** Why. */
+    /** Returns the reason why the start failed. */
     public Kind kind() {
         return kind;
     }

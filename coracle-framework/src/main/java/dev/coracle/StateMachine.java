@@ -6,62 +6,75 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is replicated. Every member applies the same commands in the same order, so {@code apply} must depend on nothing
- * but the state and the command: no clock, no randomness, no iteration over hash tables whose order differs from run to run.
+ * The application state that a Raft cluster replicates. Every member applies the same commands in the same order, so
+ * {@code apply} must be deterministic. It may depend only on the state and the command, and not on clocks, random
+ * numbers, or an iteration order that varies between runs. For a small state, {@link ValueStateMachine} saves you from
+ * writing snapshot code.
  *
- * <p>A {@link ValueStateMachine} needs no snapshot code.
+ * <p>All methods are called on a single thread, the apply thread. Only a {@link PinnedState} is written on another
+ * thread.
  *
- * <p>All methods are called by one thread, the applier's; only a pinned state is written by another. An exception out of
- * {@code apply} or {@code restore} stops the node, since the states of the members could differ from there. To refuse a command,
- * return a result that says so, or throw a {@link CommandRefusedException}. Whatever {@code snapshot} or its pinned state throws
- * fails only that snapshot, so they must not change the state.
+ * <p>An exception from {@code apply} or {@code restore} stops the member, because the members' states could otherwise
+ * diverge. To reject a command, return an error result or throw a {@link CommandRefusedException}. An exception while
+ * taking a snapshot fails only that snapshot, so snapshot code must not change the state.
  *
- * <p>A machine may be started again after its member has stopped. For that the applier itself pins and writes up to 1 MiB of
- * its first state, once; a failure there stops nothing. A later start that finds no snapshot restores that state before
- * its applier runs, on another thread, and is refused if the machine was changed and that state is not known.
+ * <p>A state machine instance can be reused after its member has stopped. To support this, the apply thread saves the
+ * initial state once, if it is at most 1 MiB; a failure to do so is harmless. A later start without a snapshot restores
+ * that initial state on another thread, before any command is applied. The start is refused if the instance has changed
+ * and its initial state was not saved.
  *
- * @param <C> the commands
- * @param <R> the results; {@link Void} if there are none
+ * @param <C> the type of the commands
+ * @param <R> the type of the results, or {@link Void} if there are none
  */
 public interface StateMachine<C, R extends @Nullable Object> {
     /**
-     * Applies a command that a majority has stored, and returns what its proposer gets. A result of more than 15 MiB reaches
-     * only proposers on the leader; others learn that the command was applied and its result is lost.
+     * Applies a committed command to the state, and returns the result for the caller that proposed it. This method
+     * must be deterministic. A result larger than 15 MiB reaches only callers on the leader; other callers learn that
+     * the command was applied but its result was lost.
+     *
+     * @throws CommandRefusedException to reject the command, provided that the state has not been changed
      */
     R apply(C command);
 
     /**
-     * Applies a command that a majority has stored, for state machines that use the command's place in the log, or the time at
-     * which the leader took it. The members call this method alone; by default it calls {@link #apply(Object)}.
+     * Applies a committed command, with access to its log index and timestamp. Override this method if the state
+     * machine needs them. Members call this overload for every command, and the default implementation delegates to
+     * {@link #apply(Object)}.
      */
     default R apply(C command, EntryInfo entry) {
         return apply(command);
     }
 
     /**
-     * Pins the state as it is now, to be written while commands go on being applied. Must not take long: it pins, for
-     * example by copying references to immutable parts; {@link PinnedState#writeTo} does the work. A member closes one pinned
-     * state before it pins the next.
+     * Captures a point-in-time view of the state, which is written to a snapshot while further commands are applied.
+     * This method must be fast: it should only copy references to immutable data, for example, and leave the
+     * serialization to {@link PinnedState#writeTo}. A member closes each view before it requests the next.
      */
     PinnedState snapshot();
 
     /**
-     * Replaces the state by one that {@link PinnedState#writeTo} wrote, here or on another member. The stream ends where
-     * the state ends and need not be closed. If it is damaged, reading throws: nothing was restored then, and the node
-     * stops.
+     * Replaces the state with a snapshot that {@link PinnedState#writeTo} wrote on this or another member. The stream
+     * ends at the end of the snapshot, and need not be closed. If the snapshot is damaged, reading from the stream
+     * throws, the restore fails, and the member stops.
      */
     void restore(InputStream in) throws IOException;
 
-    /** A state pinned at one moment: what is written must not show what was applied since. */
+    /**
+     * A point-in-time view of a state machine's state, from which a snapshot is written. Commands that are applied
+     * after the view was created must not affect it.
+     */
     @FunctionalInterface
     interface PinnedState extends AutoCloseable {
         /**
-         * Writes the state. Called at most once, by another thread than the applier's, while commands go on being
-         * applied.
+         * Serializes the captured state to the stream. Called at most once, on a background thread, while further
+         * commands are being applied.
          */
         void writeTo(OutputStream out) throws IOException;
 
-        /** Unpins the state. Called once, also if writing failed or never began, by any thread. */
+        /**
+         * Releases the resources of this view. Called exactly once, on any thread, even if writing failed or never
+         * started.
+         */
         @Override
         default void close() {}
     }

@@ -3,28 +3,31 @@ package dev.coracle;
 import java.util.List;
 
 /**
- * Whether a member or a host may be stopped now. The answer is of one moment, and reserves nothing: stop one process at a time.
- * Later versions may add components: use the accessors.
+ * The result of checking whether a member or host can be stopped safely. The result describes one moment and reserves
+ * nothing, so stop only one process at a time. Later versions may add record components, so use the accessors rather
+ * than the constructor or record patterns.
  *
- * @param restartRefusals a sentence for each group that would be left without a majority that can commit
- * @param newVolumeRefusals those sentences, and one for each group that would lose its majority or its last copy for good
- * @param remarks a sentence for each group that refuses no restart, because it cannot commit anyway or has fewer than three
- *     voters by design
+ * @param restartRefusals the reasons against a restart: one sentence for each group that would be left without a
+ *     working majority
+ * @param newVolumeRefusals the reasons against wiping the data directory: all {@code restartRefusals}, plus one
+ *     sentence for each group that would permanently lose its majority or its last copy
+ * @param remarks one sentence for each group that does not prevent a restart only because it cannot commit anyway, or
+ *     is configured with fewer than three voters
  */
 public record StopCheck(List<String> restartRefusals, List<String> newVolumeRefusals, List<String> remarks) {
-    /** Copies the lists. */
+    /** Creates a result with unmodifiable copies of the lists. */
     public StopCheck {
         restartRefusals = List.copyOf(restartRefusals);
         newVolumeRefusals = List.copyOf(newVolumeRefusals);
         remarks = List.copyOf(remarks);
     }
 
-    /** Whether the process may stop, and return with its data directory. */
+    /** Returns true if the process can safely be stopped and restarted with its existing data directory. */
     public boolean allowsRestart() {
         return restartRefusals.isEmpty();
     }
 
-    /** Whether the process may stop, and be replaced by one with an empty data directory. */
+    /** Returns true if the process can safely be stopped and replaced by one with an empty data directory. */
     public boolean allowsNewVolume() {
         return newVolumeRefusals.isEmpty();
     }

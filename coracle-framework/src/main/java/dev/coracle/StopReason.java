@@ -3,25 +3,29 @@ package dev.coracle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a node is down. Later versions may add components and kinds: use the accessors.
+ * Describes why a member or host has stopped. Later versions may add record components and kinds, so use the accessors
+ * rather than the constructor or record patterns.
  *
- * @param kind why
- * @param text what happened and, after a failure, what to do
- * @param cause what failed, or null
+ * @param kind the category of the reason
+ * @param text a description of what happened and, after a failure, what to do
+ * @param cause the exception that caused the failure, or null
  */
 public record StopReason(Kind kind, String text, @Nullable Throwable cause) {
-    /** Why a node is down. */
+    /** The category of the reason why a member or host has stopped. */
     public enum Kind {
-        /** It was closed. */
+        /** The application closed the member. */
         CLOSED,
-        /** It left its cluster by {@link Raft#leave}. */
+        /** The member left its cluster through {@link Raft#leave}. */
         LEFT,
         /**
-         * Others removed it from the cluster; or, in a cluster of raft-rs's dialect, those that it can ask do not know it
-         * any more.
+         * The member was removed from the cluster by another member or a client. With the raft-rs dialect, this also
+         * means that no reachable member knows this member anymore.
          */
         REMOVED,
-        /** Its disk, its state machine or an invariant failed; or the others know its id with another directory. */
+        /**
+         * The member's disk or state machine failed, an invariant was violated, or the other members know its ID with a
+         * different data directory.
+         */
         FAILED
     }
 }

@@ -45,8 +45,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The data directory of a {@link RaftHost} that does not run: backups of its groups, which need no majority and nothing of the
- * application, and the founding of a new cluster from backups. The directory is locked until this is closed, and is not changed.
+ * Offline access to the data directory of a {@link RaftHost} that is not running. This class writes backups of the
+ * host's groups, which needs neither a majority nor the application's classes, and creates new clusters from backups.
+ * An open directory stays locked until {@link #close}, and is not modified.
  *
  * <pre>{@code
  * try (StoppedHost survivor = StoppedHost.open(directory)) {
@@ -60,7 +61,9 @@ public final class StoppedHost implements AutoCloseable {
     private final DataDirectory directory;
     private final StoredHost stored;
 
-    /** A backup that is to be restored. Its stream stays open. */
+    /**
+     * A backup to restore into a new cluster of hosts, together with its options. The backup's stream is not closed.
+     */
     public static final class Source {
         private interface Addition {
             void to(HostRestore restore, World world, HostRestore.Options options) throws IOException, StartException;
@@ -72,14 +75,15 @@ public final class StoppedHost implements AutoCloseable {
             this.addition = addition;
         }
 
-        /** The groups in a backup of a host, with the names and types that they had. */
+        /** Returns a source for all groups in a backup of a host, with their original names and types. */
         public static Source host(InputStream backup) {
             return new Source((restore, world, options) -> restore.addHost(backup, options));
         }
 
         /**
-         * A group with the state in the backup of one group, or of a single {@link Raft}. The type is asked for a state machine,
-         * which is not used, to tell whether it is on disk.
+         * Returns a source that restores the backup of a single group, or of a standalone {@link Raft}, as a group with
+         * the given name and type. The restore creates one unused state machine from the type, to find out whether it
+         * is a disk state machine.
          */
         public static Source group(String name, GroupType<?, ?, ?> type, InputStream backup) {
             GroupNames.require("name", name);
@@ -87,13 +91,19 @@ public final class StoppedHost implements AutoCloseable {
                     restore.addGroup(name, traitsOf(type.settings(), name, world), backup, options));
         }
 
-        /** The same source, whose groups publish their events at once. Otherwise they wait for {@link EffectsControl#releasePublishers}. */
+        /**
+         * Returns a source whose restored groups publish their events immediately. By default, publishing is suspended
+         * until {@link EffectsControl#releasePublishers} is called.
+         */
         public Source publishing() {
             return new Source((restore, world, options) ->
                     addition.to(restore, world, new HostRestore.Options(true, options.lastEvents())));
         }
 
-        /** The same source, which tells the last event of each group with effects before {@code restore} returns. */
+        /**
+         * Returns a source that reports the last restored event of each group that uses effects. The listener is called
+         * before {@code restore} returns.
+         */
         public Source onLastEvent(Consumer<LastEvent> listener) {
             Objects.requireNonNull(listener, "listener");
             return new Source((restore, world, options) -> addition.to(
@@ -117,16 +127,20 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Locks a host's directory and reads its log. A damaged group does not prevent this; it fails when it is used.
+     * Opens and locks a stopped host's data directory, and reads its log. A damaged group does not make this method
+     * fail, but fails when it is accessed.
      *
-     * @throws StartException if there is no host, or it has left its cluster, or it runs
-     * @throws StorageException if the journal or the root group cannot be read, or is damaged
+     * @throws StartException if the directory contains no host, or the host is running or has left its cluster
+     * @throws StorageException if the shared log or the root group is unreadable or damaged
      */
     public static StoppedHost open(Path dataDirectory) throws StartException, StorageException {
         return open(dataDirectory, World.real());
     }
 
-    /** The same in a simulated world, for example. */
+    /**
+     * Opens a stopped host's data directory like {@link #open(Path)}, but in the given runtime environment, such as a
+     * simulation.
+     */
     public static StoppedHost open(Path path, World world) throws StartException, StorageException {
         ClusterFile file = ClusterFile.read(world.disk(), path);
         if (file == null) {
@@ -157,34 +171,48 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Begins a new cluster with the groups of some backups. Its first host is made in a directory, and has the id and the cluster's
-     * name of whoever wrote the first backup. Start it there, and let others join it with empty directories. Clients' sessions go
-     * on, and the first terms are chosen as by {@link StoppedMember#beginNewCluster}. A restore that failed or was killed
-     * leaves nothing that starts, and can be repeated.
+     * Creates a new cluster from backups, by writing the data directory of its first host. That host gets the ID and
+     * cluster name of the first backup's writer. Start the host on this directory, and let other hosts join it with
+     * empty directories.
      *
-     * @param dataDirectory missing, empty, or left by an unfinished restore
-     * @param sources together they must hold each group once, and all shards of a set or none
-     * @throws StartException if something is in the directory, or the sources do not fit each other or their types
-     * @throws IOException if a backup cannot be read, or is damaged
+     * <p>Client sessions remain valid, and the first terms are chosen as described for
+     * {@link StoppedMember#beginNewCluster}. A failed or interrupted restore leaves a directory that cannot be started,
+     * and is safe to retry.
+     *
+     * @param dataDirectory a directory that does not exist, is empty, or was left by an unfinished restore
+     * @param sources the backups, which together must contain each group only once, and either all or none of the
+     *     shards of a set
+     * @throws StartException if the directory contains other data, or the sources conflict with each other or with
+     *     their types
+     * @throws IOException if a backup is unreadable or damaged
      */
     public static void restore(Path dataDirectory, Source... sources)
             throws StartException, IOException, StorageException {
         restore(dataDirectory, World.real(), sources);
     }
 
-    /** The same in a simulated world, for example. */
+    /**
+     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, but in the given runtime environment,
+     * such as a simulation.
+     */
     public static void restore(Path path, World world, Source... sources)
             throws StartException, IOException, StorageException {
         restore(path, StoreRevisions.LARGE, world, sources);
     }
 
-    /** The same for hosts with a store, with a choice of where its revisions go on. */
+    /**
+     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, with the given policy for the revision
+     * numbers at which a restored store continues.
+     */
     public static void restore(Path dataDirectory, StoreRevisions revisions, Source... sources)
             throws StartException, IOException, StorageException {
         restore(dataDirectory, revisions, World.real(), sources);
     }
 
-    /** The same with all choices. */
+    /**
+     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, with the given policy for store
+     * revisions and in the given runtime environment.
+     */
     public static void restore(Path path, StoreRevisions revisions, World world, Source... sources)
             throws StartException, IOException, StorageException {
         HostRestore restore = new HostRestore(world, revisions);
@@ -195,8 +223,10 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Begins a new cluster like {@link #restore}, but leaves the groups of a backup of hosts to {@link HostClient#restore}, for when
-     * they do not fit on one host. Until then no declaration creates them, and their requests are refused. The old cluster's clients follow.
+     * Creates a new cluster from a backup of hosts like {@link #restore}, but without the groups' data. Use this if the
+     * groups do not fit on one host: start all hosts, and then restore the groups with {@link HostClient#restore}.
+     * Until then, declaring those groups does not create them, and requests to them are refused. Clients of the old
+     * cluster switch to the new one.
      */
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {
@@ -205,21 +235,22 @@ public final class StoppedHost implements AutoCloseable {
         restore.runWithoutGroups(dataDirectory);
     }
 
-    /** The host's id. */
+    /** Returns the ID of the host that owns this data directory. */
     public long id() {
         return stored.file().id();
     }
 
-    /** The names of the groups that the host has a replica of, such as {@code orders} and {@code carts/7}. */
+    /** Returns the names of the groups of which this host has a replica, such as {@code orders} and {@code carts/7}. */
     public List<String> groups() {
         return stored.groups();
     }
 
     /**
-     * The last entry of a group's log here. Compare those of several survivors as {@link StoppedMember#last} describes, for
-     * each group: one host may be ahead in one group and behind in another.
+     * Returns the term and index of the last entry in this host's log of a group. To find the most up-to-date survivor,
+     * compare the results as described for {@link StoppedMember#last}. Compare each group separately, because a host
+     * can be ahead in one group and behind in another.
      *
-     * @throws IllegalArgumentException if it is not among the {@link #groups}
+     * @throws IllegalArgumentException if the group is not one of this host's {@link #groups}
      * @throws StorageException if the group's files are missing or damaged
      */
     public EntryId last(String group) throws StorageException {
@@ -228,11 +259,11 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Writes all groups of the cluster, for {@link Source#host}. Everything in their logs counts, as for {@link
-     * StoppedMember#beginNewCluster}.
+     * Writes a backup of all the cluster's groups, which can be restored with {@link Source#host}. All log entries are
+     * included, even uncommitted ones, as in {@link StoppedMember#beginNewCluster}.
      *
-     * @param out stays open
-     * @throws StorageException if a group is damaged, or has not reached this host yet
+     * @param out the stream to write to, which is not closed
+     * @throws StorageException if a group is damaged, or this host has no replica of it
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         for (String group : stored.catalogue().groups().keySet()) {
@@ -245,12 +276,13 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Writes some groups, for {@link Source#host}. A restore can combine the backups of several survivors.
+     * Writes a backup of the named groups, which can be restored with {@link Source#host}. A restore can combine the
+     * backups of several surviving hosts.
      *
-     * @throws IllegalArgumentException if one is not among the {@link #groups}
+     * @throws IllegalArgumentException if a group is not one of this host's {@link #groups}
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException, StorageException {
-        // Fails for an unknown or empty group before anything is written.
+        // Check for unknown or empty groups before writing anything.
         for (String group : groups) {
             logOf(group);
         }
@@ -258,13 +290,14 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Writes all groups from the directories of several hosts of one cluster, for {@link Source#host}. Each group comes from the sound
-     * replica with the most recent log, and the list of groups from the host that knows the most recent one.
+     * Writes one backup from the data directories of several hosts of a cluster, which can be restored with
+     * {@link Source#host}. Each group is taken from the undamaged replica with the most recent log. The list of groups
+     * is taken from the host with the most recent list.
      *
-     * @param wanted chooses the groups by their names
-     * @param out stays open
-     * @throws IllegalArgumentException if there is no host, or they are of different clusters
-     * @throws StorageException if none of them has a sound replica of some group. Nothing is written then
+     * @param wanted selects the groups to include by name
+     * @param out the stream to write to, which is not closed
+     * @throws IllegalArgumentException if the list is empty, or the hosts belong to different clusters
+     * @throws StorageException if no host has an undamaged replica of some group, in which case nothing is written
      */
     public static void backup(List<StoppedHost> hosts, Predicate<String> wanted, OutputStream out)
             throws IOException, StorageException {
@@ -297,7 +330,10 @@ public final class StoppedHost implements AutoCloseable {
                         out);
     }
 
-    /** The replica that has differed last decides, since the most recent log may be that of a changed leader. */
+    /**
+     * Returns the range of agreed effect digests from the replica that disagreed most recently. The replica with the
+     * most recent log is not used, because it may be a leader that ran changed code.
+     */
     private static AgreementStore.Range agreedBy(List<StoppedHost> hosts, GroupRow group) {
         return hosts.stream()
                 .filter(host -> host.hasReplicaOf(group))
@@ -311,7 +347,10 @@ public final class StoppedHost implements AutoCloseable {
         return AgreementFile.ofReplica(world.disk(), stored.directoryOf(group)).read();
     }
 
-    /** A host that was away may have a deleted or replaced group of that name. */
+    /**
+     * Checks whether this host has a replica of exactly this group. A host that was offline may still have a deleted or
+     * replaced group with the same name.
+     */
     private boolean hasReplicaOf(GroupRow group) {
         GroupRow own = stored.catalogue().group(group.name());
         return own != null && own.clusterId() == group.clusterId() && own.replicaOn(id()) != null;
@@ -347,9 +386,10 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Writes one group in the format of {@link Raft#backup}, for {@link Source#group} or {@link StoppedMember#restore}.
+     * Writes a backup of one group in the format of {@link Raft#backup}, which can be restored with
+     * {@link Source#group} or {@link StoppedMember#restore}.
      *
-     * @throws IllegalArgumentException if it is not among the {@link #groups}
+     * @throws IllegalArgumentException if the group is not one of this host's {@link #groups}
      */
     public void backupGroup(String group, OutputStream out) throws IOException, StorageException {
         backupGroup(group, agreedIn(group), out);
@@ -378,7 +418,10 @@ public final class StoppedHost implements AutoCloseable {
         return log;
     }
 
-    /** Ends the log with an entry that requires the hosts' version, which the group's own entries do not record. */
+    /**
+     * Writes a group's backup, and appends an entry with the version that the hosts require, because the group's own
+     * log does not record it.
+     */
     private void write(
             String group,
             LogContents log,
@@ -422,7 +465,7 @@ public final class StoppedHost implements AutoCloseable {
         }
     }
 
-    /** Unlocks the directory. */
+    /** Releases the lock on the data directory. */
     @Override
     public void close() {
         directory.close();

@@ -57,8 +57,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's data directory while the member does not run: what it holds, a backup of that, and the way back when a majority
- * of the cluster is lost for good. Nothing of the application is needed. The directory is locked until this is closed.
+ * Offline access to the data directory of a member that is not running. This class inspects the directory, writes and
+ * restores backups, and recovers a cluster that has permanently lost its majority. It does not need the application's
+ * classes. An open directory stays locked until it is closed.
  *
  * <pre>{@code
  * try (StoppedMember survivor = StoppedMember.open(directory)) {
@@ -72,7 +73,7 @@ public final class StoppedMember implements AutoCloseable {
     private static final long GROUP = 0;
     private static final int PAGE_BYTES = 1 << 20;
 
-    /** More than a change of a member takes with its address. */
+    /** An upper bound on the size of one membership change entry, including the member's address. */
     private static final int CHANGE_BYTES = 4 << 10;
 
     private final World world;
@@ -101,12 +102,12 @@ public final class StoppedMember implements AutoCloseable {
         forEachEntry(members::apply);
     }
 
-    /** The snapshots with the files of their checkpoints, if they have any. */
+    /** Returns a snapshot store whose streams include the checkpoint files of a disk state machine. */
     private static SnapshotStore streams(World world, FileSnapshotStore snapshots) {
         return CheckpointStore.forStreams(new Checkpoints(world.disk(), snapshots));
     }
 
-    /** Reads the log behind the snapshot, a page at a time. */
+    /** Passes each log entry after the snapshot to the sink, reading one page at a time. */
     private void forEachEntry(Backup.EntrySink sink) throws IOException, StorageException {
         for (long next = recovered.snapshot().index() + 1; next <= last.index(); ) {
             List<Entry> page = log.read(GROUP, next, last.index() + 1, PAGE_BYTES);
@@ -121,22 +122,31 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Locks a member's directory and reads its log.
+     * Opens and locks a stopped member's data directory, and reads its log.
      *
-     * @throws StartException if there is no member, or none with which this can be done
-     * @throws StorageException if its files cannot be read, or are damaged
+     * @throws StartException if the directory contains no member, or the member is running, has left its cluster, is a
+     *     host, or does not use the native protocol
+     * @throws StorageException if the files are unreadable or damaged
      */
     public static StoppedMember open(Path dataDirectory) throws StartException, StorageException {
         return open(dataDirectory, null, World.real());
     }
 
-    /** The same for a member that has another kind of log, see {@link RaftBuilder#logStore}. */
+    /**
+     * Opens a stopped member's data directory like {@link #open(Path)}, for a member that uses a custom
+     * {@link RaftBuilder#logStore}.
+     */
     public static StoppedMember open(Path dataDirectory, LogStoreFactory logStore)
             throws StartException, StorageException {
         return open(dataDirectory, logStore, World.real());
     }
 
-    /** The same in a simulated world, for example. */
+    /**
+     * Opens a stopped member's data directory like {@link #open(Path)}, but in the given runtime environment, such as a
+     * simulation.
+     *
+     * @param logStore the member's custom log storage, or null for the default
+     */
     public static StoppedMember open(Path path, @Nullable LogStoreFactory logStore, World world)
             throws StartException, StorageException {
         Disk disk = world.disk();
@@ -165,40 +175,59 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Begins a new cluster with a {@linkplain Raft#backup backup}: its first member is made in a directory, and has the id of
-     * the member that wrote the backup. Start it there, and let others join it with empty directories. Clients' sessions go
-     * on. The first term is chosen as by {@link #beginNewCluster}. A restore that failed or was killed can be repeated.
-     * Open the directory afterwards for its {@link #lastEvent}.
+     * Restores a {@linkplain Raft#backup backup} into an empty directory, as the first member of a new cluster. The
+     * member gets the ID of the member that wrote the backup. Start it on this directory, and let other members join it
+     * with empty directories.
      *
-     * @param backup stays open
-     * @param dataDirectory missing, empty, or left by an unfinished restore
-     * @throws StartException if something is there
-     * @throws IOException if the backup cannot be read, or is damaged
+     * <p>Client sessions remain valid, and the first term is chosen as described for {@link #beginNewCluster}. A failed
+     * or interrupted restore is safe to retry. To find out which events were restored, open the directory and call
+     * {@link #lastEvent}.
+     *
+     * @param backup the stream to read, which is not closed
+     * @param dataDirectory a directory that does not exist, is empty, or was left by an unfinished restore
+     * @throws StartException if the directory contains other data
+     * @throws IOException if the backup is unreadable or damaged
      */
     public static void restore(InputStream backup, Path dataDirectory)
             throws StartException, IOException, StorageException {
         restore(backup, dataDirectory, null, World.real());
     }
 
-    /** The same for a store, with a choice of where its revisions go on. */
+    /**
+     * Restores a store's backup into an empty directory like {@link #restore(InputStream, Path)}, with the given policy
+     * for the revision numbers at which the store continues.
+     */
     public static void restore(InputStream backup, Path dataDirectory, StoreRevisions revisions)
             throws StartException, IOException, StorageException {
         restore(backup, dataDirectory, revisions, null, World.real());
     }
 
-    /** The same for a member with another kind of log, see {@link RaftBuilder#logStore}. */
+    /**
+     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, for a member that uses a
+     * custom {@link RaftBuilder#logStore}.
+     */
     public static void restore(InputStream backup, Path dataDirectory, LogStoreFactory logStore)
             throws StartException, IOException, StorageException {
         restore(backup, dataDirectory, logStore, World.real());
     }
 
-    /** The same in a simulated world, for example. */
+    /**
+     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, but in the given runtime
+     * environment, such as a simulation.
+     *
+     * @param logStore the member's custom log storage, or null for the default
+     */
     public static void restore(InputStream backup, Path path, @Nullable LogStoreFactory logStore, World world)
             throws StartException, IOException, StorageException {
         restore(backup, path, StoreRevisions.LARGE, logStore, world);
     }
 
-    /** The same with all choices. */
+    /**
+     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, with the given policy for
+     * store revisions, log storage and runtime environment.
+     *
+     * @param logStore the member's custom log storage, or null for the default
+     */
     public static void restore(
             InputStream backup, Path path, StoreRevisions revisions, @Nullable LogStoreFactory logStore, World world)
             throws StartException, IOException, StorageException {
@@ -222,14 +251,15 @@ public final class StoppedMember implements AutoCloseable {
                 member.commit(entries);
                 member.agreements().replace(agreed.range());
             }
-            // Last, since it ends the restore: until then no member starts here, and another restore may begin.
+            // Write the cluster file last, because it completes the restore. Until then, no member can start here and
+            // the restore can be retried.
             directory.setAwaitsVote(false);
             directory.setFounder(false);
             directory.setClusterFile(file);
         }
     }
 
-    /** Writes what a backup holds, and returns the version that it requires. */
+    /** Writes the backup's snapshot and entries to storage, and returns the version that the backup requires. */
     private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader, AgreedDigests agreed)
             throws IOException, StorageException {
         log.recover(GROUP);
@@ -281,27 +311,28 @@ public final class StoppedMember implements AutoCloseable {
         }
     }
 
-    /** The member's id. */
+    /** Returns the ID of the member that owns this data directory. */
     public long id() {
         return file.id();
     }
 
-    /** Where the member listened last, {@code host:port}. */
+    /** Returns the {@code host:port} address that the member last used. */
     public String address() {
         return file.address();
     }
 
     /**
-     * The last entry of the member's log. Of two members of a cluster the one whose last entry has the higher term has more,
-     * and with equal terms the one with the higher index.
+     * Returns the term and index of the last entry in the member's log. Of two members, the one with the higher term is
+     * more up to date; if the terms are equal, the one with the higher index is.
      */
     public EntryId last() {
         return last;
     }
 
     /**
-     * How far the member's state covers its events; empty if its commands have no effects. A restore or a recovery does not change that,
-     * so it can be asked until the member is started.
+     * Returns the position up to which the member's state contains emitted events, or an empty optional if the
+     * application does not use effects. A restore or recovery does not change the position, so it can be read at any
+     * time before the member is started.
      */
     public Optional<LastEvent> lastEvent() throws StorageException {
         SourceReader reader = new SourceReader();
@@ -320,7 +351,7 @@ public final class StoppedMember implements AutoCloseable {
         return reader.lastEvent(recovered.hardState().commit());
     }
 
-    /** The ids of the cluster's members at the end of the log. */
+    /** Returns the IDs of the cluster's members as of the last entry in the log. */
     public List<Long> members() {
         return ids(members.state());
     }
@@ -330,10 +361,11 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Writes all that the member has, for {@link #restore}: its newest snapshot and the log behind that.
+     * Writes a backup of the member's latest snapshot and all later log entries, which can be restored with
+     * {@link #restore}.
      *
-     * @param out stays open
-     * @throws IOException what the stream throws, or the snapshot if it is damaged
+     * @param out the stream to write to, which is not closed
+     * @throws IOException if writing fails or the snapshot is damaged
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         SnapshotMetadata snapshot = recovered.snapshot();
@@ -367,27 +399,27 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Makes the member the only one of a new cluster, with all that it has: for the day on which a majority of its cluster is
-     * lost for good. A member that never voted will do.
+     * Recovers from the permanent loss of a majority, by making this member the only member of a new cluster with all
+     * its data. The member may be a learner. Afterward, start the member as usual, and let other members join it with
+     * empty directories. If this method fails, it is safe to retry.
      *
-     * <p>Everything in the log counts from then on, also what nobody was told to be done: nothing can tell any more which of
-     * it was. What was acknowledged and never reached this member is lost. The new cluster has another id, so that members
-     * of the old one can neither join nor outvote it.
+     * <p>All entries in the log become committed, including those that were never acknowledged. <b>Acknowledged
+     * commands that never reached this member are lost.</b> The new cluster has a new ID, so members of the old cluster
+     * can neither join nor outvote it.
      *
-     * <p>Its first term is the time in milliseconds since 1970, and well above the stored term. So terms do not fall,
-     * unless this machine's clock is behind the one of a restore or recovery that came after these data.
-     *
-     * <p>Start the member as ever afterwards, and let others join it with empty directories. If this fails, it can be done
-     * again.
+     * <p>The first term is the current time in milliseconds since the epoch, and well above the stored term. Terms
+     * therefore never decrease, unless this machine's clock is behind the time of an earlier restore or recovery that
+     * this data does not include.
      */
     public void beginNewCluster() throws StorageException {
         beginCluster(prepareChanges(world.timeMillis()), newClusterId(world));
     }
 
     /**
-     * The same for a store, with a choice of where its revisions go on.
+     * Makes this member the only member of a new cluster like {@link #beginNewCluster()}, with the given policy for the
+     * revision numbers at which a store continues.
      *
-     * @throws StartException if that choice is refused; nothing has changed then
+     * @throws StartException if the policy cannot be used for this data, in which case nothing is changed
      */
     public void beginNewCluster(StoreRevisions revisions) throws StartException, StorageException {
         List<Entry> entries = prepareChanges(world.timeMillis());
@@ -401,10 +433,11 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Lets a cluster that was restored or recovered here publish its events at once, as {@link EffectsControl#releasePublishers}
-     * does later. Does nothing if it has no effects.
+     * Lets the cluster that was restored or recovered in this directory publish its events as soon as it starts. This
+     * is the offline equivalent of {@link EffectsControl#releasePublishers}. Has no effect if the application does not
+     * use effects.
      *
-     * @throws StartException if the member is not the only one of its cluster
+     * @throws StartException if this member is not the only member of its cluster
      */
     public void releasePublishers() throws StartException, StorageException {
         if (!members().equals(List.of(id()))) {
@@ -433,15 +466,18 @@ public final class StoppedMember implements AutoCloseable {
 
     private void beginCluster(List<Entry> entries, long clusterId) throws StorageException {
         agreements().beforeRecovery(last.index());
-        // A member that changed its cluster and not yet its log waits for a majority that cannot come; the other way
-        // round it would lead in the old cluster.
+        // Change the cluster file before the log. After a crash in between, the member just waits for a majority. In
+        // the opposite order, it would become a leader in the old cluster.
         directory.setClusterFile(file.inNewCluster(clusterId));
         directory.setAwaitsVote(false);
         directory.setFounder(false);
         commit(entries);
     }
 
-    /** The entries that leave this member alone, in the new cluster's first term; the log has room for them. */
+    /**
+     * Creates the entries that make this member the only member, in the new cluster's first term, and reserves log
+     * space for them.
+     */
     private List<Entry> prepareChanges(long nowMillis) throws StorageException {
         long term = Refounding.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
@@ -469,7 +505,10 @@ public final class StoppedMember implements AutoCloseable {
         return ClusterIds.restored(world.random().nextLong());
     }
 
-    /** One after the other, as no joint configuration could be left without the others. */
+    /**
+     * Returns the changes that remove all other members. Each is a simple change, because a joint configuration could
+     * not be left without their votes.
+     */
     private List<ConfChangeV2> changesToBeAlone() {
         ConfState now = members.state();
         List<ConfChangeV2> changes = new ArrayList<>();

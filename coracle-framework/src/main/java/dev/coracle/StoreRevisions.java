@@ -1,19 +1,24 @@
 package dev.coracle;
 
 /**
- * Where the revisions and fencing tokens of a store go on after a restore or a recovery. They jump, because the lost cluster may
- * have used any revision after the last one that has survived.
+ * The policy for the revisions and fencing tokens at which a store continues after a restore or recovery. The numbers
+ * must jump ahead, because the lost cluster may have issued revisions after the last surviving one.
  */
 public enum StoreRevisions {
-    /** At the time in microseconds since 1970, which has 16 digits. This is the default, and means nothing to other applications. */
+    /**
+     * Revisions continue at the current time in microseconds since the epoch, a 16-digit number. This is the default.
+     * It has no effect on applications other than the store.
+     */
     LARGE,
 
     /**
-     * At ten for each millisecond since 1970, which stays below 10<sup>14</sup>. It is for clients that round longer numbers, such
-     * as those in Lua. Tokens fall if the store has ever run with {@link #LARGE} ones, even after the backup was taken, or if it has
-     * made more than 10,000 revisions a second, on average, since an earlier restore or recovery.
+     * Revisions continue at ten times the current time in milliseconds since the epoch, which stays below
+     * 10<sup>14</sup>. Use this for clients that round larger numbers, such as Lua scripts. The restore or recovery is
+     * refused if the data is not a store's, or already has large revisions.
      *
-     * <p>It is refused if the data is not that of a store, or has large revisions already.
+     * <p>Fencing tokens go backward if the store has ever used {@link #LARGE} revisions, even after the backup was
+     * taken. They also do so if the store has averaged more than 10,000 revisions per second since an earlier restore
+     * or recovery.
      */
     SMALL
 }

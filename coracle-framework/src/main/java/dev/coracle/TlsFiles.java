@@ -13,18 +13,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mutual TLS with certificates in files: both sides of a connection need a certificate that one of the authorities has signed.
- * Each file may be PEM, DER, PKCS #12 or JKS, and a key may be PKCS #8, PKCS #1 or SEC1.
+ * Mutual TLS credentials that are loaded from files. Both sides of a connection need a certificate signed by one of the
+ * trusted certificate authorities. Each file may be in PEM, DER, PKCS #12 or JKS format, and a key may be in PKCS #8,
+ * PKCS #1 or SEC1 format.
  *
- * <p>Changed files are read again within ten seconds. A certificate that is unreadable, expired or not the key's never replaces
- * a valid one. Removing an authority closes the connections that relied on it.
+ * <p>Changed files are reloaded within ten seconds. A valid certificate is never replaced by one that is unreadable,
+ * has expired, or does not match the key. Removing an authority closes the connections that depended on it.
  *
  * <pre>{@code
  * builder.tls(TlsFiles.of(Path.of("member.pem"), Path.of("member.key"), Path.of("authorities.pem")));
  * }</pre>
  */
 public final class TlsFiles {
-    /** Looks for changes in all files of the process. */
+    /** The worker that polls all of this process's credential files for changes. */
     private static final World.Worker WATCHER = RealThreads.sharedWorker("coracle-certificates");
 
     private final CredentialFiles files;
@@ -39,32 +40,32 @@ public final class TlsFiles {
     }
 
     /**
-     * Reads files that need no password.
+     * Loads TLS credentials from files that are not password-protected.
      *
-     * @param certificate the certificate of this member or client, and those between it and the authority, in any order
-     * @param key its private key; may be the same file
-     * @param authorities the certificates of which one must have signed the other side's
+     * @param certificate the certificate of this member or client, and any intermediate certificates, in any order
+     * @param key the private key, which may be in the same file as the certificate
+     * @param authorities the trusted CA certificates, one of which must have signed the peer's certificate
      * @throws IOException if a file cannot be read
-     * @throws IllegalArgumentException if a file holds something else, or the key belongs to another certificate
+     * @throws IllegalArgumentException if a file has unexpected content, or the key does not match the certificate
      */
     public static TlsFiles of(Path certificate, Path key, Path authorities) throws IOException {
         return builder(authorities).certificate(certificate, key).read();
     }
 
-    /** Starts with the certificates of which one must have signed the other side's. */
+    /** Returns a builder for TLS credentials that trust the CA certificates in the given file. */
     public static Builder builder(Path authorities) {
         return new Builder(Objects.requireNonNull(authorities, "authorities"));
     }
 
-    /** Reads the files again if they have changed. For tests. */
+    /** Reloads the files if they have changed. Used by tests. */
     void refresh() {
         files.reload(credentials);
     }
 
     /**
-     * For the connections that others open.
+     * Returns the gRPC credentials for incoming connections.
      *
-     * @throws IllegalStateException if no certificate was given
+     * @throws IllegalStateException if no certificate was configured
      */
     public ServerCredentials server() {
         if (anonymous) {
@@ -73,12 +74,12 @@ public final class TlsFiles {
         return credentials.server();
     }
 
-    /** For the connections that this side opens. */
+    /** Returns the gRPC credentials for outgoing connections. */
     public ChannelCredentials channel() {
         return credentials.channel(false);
     }
 
-    /** Collects the files and their password. */
+    /** A builder for {@link TlsFiles}, which supports passwords and clients without a certificate. */
     public static final class Builder {
         private final Path authorities;
         private @Nullable Path certificate;
@@ -90,30 +91,37 @@ public final class TlsFiles {
             this.authorities = authorities;
         }
 
-        /** This side's certificates and private key, which may be in the same file. By default a client presents none. */
+        /**
+         * Sets this side's certificate chain and private key, which may be in the same file. By default, a client
+         * presents no certificate.
+         */
         public Builder certificate(Path certificateFile, Path keyFile) {
             certificate = Objects.requireNonNull(certificateFile, "certificate");
             key = Objects.requireNonNull(keyFile, "key").equals(certificateFile) ? null : keyFile;
             return this;
         }
 
-        /** The password of an encrypted key and of key stores. Empty by default. */
+        /** Sets the password for an encrypted private key and for key stores. The default is an empty password. */
         public Builder password(String value) {
             password = Objects.requireNonNull(value, "password");
             return this;
         }
 
-        /** A file whose first line is used instead of {@link #password(String)}. It is reloaded with the other files. */
+        /**
+         * Sets a file whose first line is the password, overriding {@link #password(String)}. The file is reloaded
+         * together with the other files.
+         */
         public Builder passwordFile(Path value) {
             passwordFile = Objects.requireNonNull(value, "passwordFile");
             return this;
         }
 
         /**
-         * Reads the files.
+         * Loads the credentials from the configured files, and starts watching the files for changes.
          *
          * @throws IOException if a file cannot be read
-         * @throws IllegalArgumentException if a file holds something else, the password is wrong, or the key belongs to another certificate
+         * @throws IllegalArgumentException if a file has unexpected content, the password is wrong, or the key does not
+         *     match the certificate
          */
         public TlsFiles read() throws IOException {
             return new TlsFiles(

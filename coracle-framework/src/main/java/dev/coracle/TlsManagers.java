@@ -13,8 +13,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Mutual TLS with key and trust managers that the application loads and replaces, such as those of a Spring SSL bundle.
- * Replacements take effect as described for {@link TlsFiles}. Thread-safe.
+ * Mutual TLS credentials based on key and trust managers that the application provides and can replace, such as those
+ * of a Spring SSL bundle. Replacements take effect as described for {@link TlsFiles}. This class is thread-safe.
  *
  * <pre>{@code
  * TlsManagers tls = TlsManagers.of(keys, trust);
@@ -30,9 +30,10 @@ public final class TlsManagers {
     }
 
     /**
-     * Uses the first {@link X509ExtendedKeyManager} and the first {@link X509ExtendedTrustManager}.
+     * Creates TLS credentials from the first {@link X509ExtendedKeyManager} and the first
+     * {@link X509ExtendedTrustManager} in the given arrays.
      *
-     * @throws IllegalArgumentException if one of them is missing
+     * @throws IllegalArgumentException if either manager is missing
      */
     public static TlsManagers of(KeyManager[] keys, TrustManager[] trust) {
         return new TlsManagers(new Credentials(
@@ -42,9 +43,9 @@ public final class TlsManagers {
     }
 
     /**
-     * Replaces the managers.
+     * Replaces the key and trust managers, for example after a certificate has been renewed.
      *
-     * @throws IllegalArgumentException as {@link #of} does; nothing is replaced then
+     * @throws IllegalArgumentException if either manager is missing, in which case nothing is replaced
      */
     public void update(KeyManager[] keys, TrustManager[] trust) {
         X509ExtendedKeyManager newKeys = first("keys", keys, X509ExtendedKeyManager.class);
@@ -62,12 +63,12 @@ public final class TlsManagers {
                         + " must contain an " + type.getSimpleName() + ", as the JDK's factories create it"));
     }
 
-    /** For the connections that others open. */
+    /** Returns the gRPC credentials for incoming connections. */
     public ServerCredentials server() {
         return credentials.server();
     }
 
-    /** For the connections that this side opens. */
+    /** Returns the gRPC credentials for outgoing connections. */
     public ChannelCredentials channel() {
         return credentials.channel(false);
     }

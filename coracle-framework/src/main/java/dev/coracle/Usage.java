@@ -1,8 +1,8 @@
 package dev.coracle;
 
 /**
- * How much of something limited a state machine uses; see {@link WarningSource#usage}.
+ * A state machine's usage of a limited resource, in bytes, as reported by {@link WarningSource#usage}.
  *
- * @param name what is limited, in a few words for operators
+ * @param name a short name of the resource, for operators
  */
 public record Usage(String name, long usedBytes, long limitBytes) {}

@@ -7,31 +7,35 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine whose state is one immutable value, and which therefore needs no snapshot code.
+ * A state machine whose state is a single immutable value, so that it needs no snapshot code.
  *
  * <pre>{@code
  * ValueStateMachine<Long, Long, Long> counter =
  *         new ValueStateMachine<>(0L, Codec.int64(), (sum, number) -> new Next<>(sum + number, sum + number));
  * }</pre>
  *
- * <p>A subclass gives the machine a name, and may implement {@link QueryableStateMachine}. A
- * snapshot is the encoded value, built in memory. Implement {@link StateMachine} for a state that is too large for that.
+ * <p>Subclass it to give the state machine a name, or to implement {@link QueryableStateMachine}. A snapshot is the
+ * encoded value, which is built in memory. If the state is too large for that, implement {@link StateMachine} directly.
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <V> the state
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <V> the type of the immutable state
  */
 public class ValueStateMachine<C, R extends @Nullable Object, V> implements StateMachine<C, R> {
     /**
-     * The outcome of a command.
+     * The outcome of applying a command: the next state and the command's result.
      *
      * @param value the new state
-     * @param result what the proposer gets
-     * @param <V> the state
-     * @param <R> the results
+     * @param result the result for the caller that proposed the command
+     * @param <V> the type of the state
+     * @param <R> the type of the result
      */
     public record Next<V, R extends @Nullable Object>(V value, R result) {
-        /** Rejects a null state. */
+        /**
+         * Creates an outcome.
+         *
+         * @throws NullPointerException if the new state is null
+         */
         public Next {
             Objects.requireNonNull(value, "value: the new state must not be null");
         }
@@ -42,12 +46,12 @@ public class ValueStateMachine<C, R extends @Nullable Object, V> implements Stat
     private V value;
 
     /**
-     * Creates a machine.
+     * Creates a state machine from an initial state, a codec and a transition function.
      *
-     * @param initial the state before the first command; the same on all members and in all versions
-     * @param codec encodes the state in snapshots
-     * @param function applies a command by the rules of {@link StateMachine}. It must not modify the state that it gets,
-     *     which another thread may be writing to a snapshot
+     * @param initial the state before the first command, which must be the same on all members and in all versions
+     * @param codec serializes the state for snapshots
+     * @param function computes the next state and the result from the current state and a command. It must be
+     *     deterministic, and must not modify the current state, which another thread may be writing to a snapshot
      */
     public ValueStateMachine(V initial, Codec<V> codec, BiFunction<? super V, ? super C, Next<V, R>> function) {
         this.value = Objects.requireNonNull(initial, "initial");
@@ -55,7 +59,10 @@ public class ValueStateMachine<C, R extends @Nullable Object, V> implements Stat
         this.function = Objects.requireNonNull(function, "function");
     }
 
-    /** The current state. Call it in a query, which may return it without a copy. */
+    /**
+     * Returns the current state. Call this method from a read or query, which may return the immutable value without
+     * copying it.
+     */
     public final V value() {
         return value;
     }

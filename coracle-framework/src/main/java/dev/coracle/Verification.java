@@ -6,19 +6,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of comparing the members' states. Later versions may add components: use the accessors.
+ * The result of checking that all members have the same state. Later versions may add record components, so use the
+ * accessors rather than the constructor or record patterns.
  *
- * @param index the log index at which the states were pinned; 0 if no member delivered a digest
- * @param digests the SHA-256 of each compared member's snapshot in hexadecimal, by member id
- * @param differing the members whose digest differs from that of a majority of the compared ones; all of them if there is
- *     no such majority
- * @param pinningChecked whether a member applied later commands before it wrote its snapshot. The members write at different
- *     moments, so they then differ if the state is not pinned
- * @param problems a sentence for each difference and each member that was not compared; empty if all members agree
+ * @param index the log index at which the states were compared, or 0 if no member provided a digest
+ * @param digests the hexadecimal SHA-256 digest of each compared member's snapshot, keyed by member ID
+ * @param differing the IDs of the members whose digest differs from that of a majority of the compared members; all of
+ *     them if there is no such majority
+ * @param pinningChecked whether a member applied further commands before it wrote its snapshot. If so, the check would
+ *     also have detected a snapshot that is not a point-in-time view
+ * @param problems one sentence for each difference and for each member that was not compared; empty if all members
+ *     agree
  */
 public record Verification(
         long index, Map<Long, String> digests, List<Long> differing, boolean pinningChecked, List<String> problems) {
-    /** Copies the collections. */
+    /** Creates a result with unmodifiable copies of the collections. */
     public Verification {
         digests = Collections.unmodifiableMap(new LinkedHashMap<>(digests));
         differing = List.copyOf(differing);

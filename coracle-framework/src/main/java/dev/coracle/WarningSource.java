@@ -3,19 +3,21 @@ package dev.coracle;
 import java.util.List;
 
 /**
- * A {@link StateMachine} that has something to tell operators. Its warnings are among the member's {@link
- * RaftStatus#warnings}, and so in {@code coracle cluster status} and on the status page. They do not affect readiness.
+ * An optional interface through which a {@link StateMachine} reports warnings to operators. The warnings appear in the
+ * member's {@link RaftStatus#warnings}, in {@code coracle cluster status} and on the status page. They do not affect
+ * readiness.
  */
 public interface WarningSource {
     /**
-     * What an operator should look at now, a sentence each. Called by another thread than the applier's, while commands are
-     * applied. The member's consensus waits meanwhile, so it must not block.
+     * Returns the current problems that an operator should look at, one sentence each. This method is called
+     * concurrently with {@code apply}, on the member's Raft thread, so it must be thread-safe and must not block.
      */
     List<String> warnings();
 
     /**
-     * The state's size against its limits, for the member's {@link MemberReport#usage} and so for {@code coracle cluster
-     * status}. Like {@link #warnings}, it is called by another thread and must not block.
+     * Returns the state's size and limits, which appear in {@link MemberReport#usage} and in
+     * {@code coracle cluster status}. This method is called concurrently with {@code apply}, so it must be thread-safe
+     * and must not block.
      */
     default List<Usage> usage() {
         return List.of();

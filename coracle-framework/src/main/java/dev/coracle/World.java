@@ -28,110 +28,133 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything around a member that is not its own: time, disk, network, randomness and threads. {@link #real} has the
- * machine's; a simulation hands in its own, which is what this type is public for: applications never see it.
+ * The runtime environment of a member: its clock, disk, network, random numbers and threads. {@link #real} returns the
+ * production environment, and a simulation supplies its own. For Coracle's own modules; applications do not need this
+ * type.
  *
- * @param clock the member's time
- * @param disk its files
- * @param random where its identity and its election timeouts come from; used by one thread at a time
- * @param threads where its work runs
- * @param networks how it reaches others
+ * @param clock the member's source of time
+ * @param disk the member's file system
+ * @param random the source of the member's identity and election timeouts, which is used by one thread at a time
+ * @param threads runs the member's work
+ * @param networks connects the member to others
  */
 public record World(Clock clock, Disk disk, RandomGenerator random, Threads threads, Networks networks) {
-    /** Where work runs. */
+    /**
+     * Provides the threads and executors that run a member's work. For Coracle's own modules; applications do not need
+     * this interface.
+     */
     public interface Threads {
         /**
-         * Runs a node's agents.
+         * Starts running a node's agents, which are the loops that do its work.
          *
-         * @param onError hears of what an agent threw past the node
-         * @return what ends them and waits for it
+         * @param onError receives any exception that an agent throws and the node does not handle
+         * @return a handle whose {@code close} method stops the agents and waits for them
          */
         AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError);
 
-        /** A worker for small things that may wait for the disk, one at a time. */
+        /** Creates a worker that runs short tasks sequentially. The tasks may block on disk I/O. */
         Worker worker(String name);
 
         /**
-         * A worker that passes what its tasks throw to {@code onError}. By default an ordinary one, as suits a simulation, which
-         * fails in that case.
+         * Creates a sequential worker that passes the exceptions of its tasks to {@code onError}. The default
+         * implementation ignores {@code onError}, which suits a simulation, because an exception fails the simulation.
          */
         default Worker worker(String name, Consumer<Throwable> onError) {
             return worker(name);
         }
 
-        /** Runs something that waits for the others to end. */
+        /** Runs a task that waits for the member's other threads to finish, such as a shutdown. */
         void runToEnd(String name, Runnable task);
 
-        /** Runs the callbacks of futures. The threads of a node call it, so it must not block or run a task directly. */
+        /**
+         * Returns the executor for the callbacks of futures. Raft threads submit to it, so it must neither block nor
+         * run a task on the calling thread.
+         */
         Executor dependents();
 
         /**
-         * Runs the application's codecs for requests and replies. These must go on however many callbacks block, so by default
-         * this is the executor of {@link #reserved}. It must not block or run a task directly.
+         * Returns the executor that runs the application's codecs for requests and responses. It must neither block nor
+         * run a task on the calling thread. Codecs must make progress even if all callbacks block, so the default is
+         * the executor of {@link #reserved}.
          */
         default Executor codecs() {
             return reserved().dependents();
         }
 
         /**
-         * Runs the publisher of one topic, which may block. It must not block or run a task directly. By default this is {@link
-         * #dependents}, as suits a simulation.
+         * Returns the executor that runs a topic's publisher, whose tasks may block. The executor itself must neither
+         * block nor run a task on the calling thread. The default is {@link #dependents}, which suits a simulation.
          */
         default Executor publishers(String topic) {
             return dependents();
         }
 
         /**
-         * The same threads, but with {@link #dependents} that the application's callbacks do not share. For the member or
-         * client of a library, such as the store, whose own steps must not wait for those. By default these threads, as suits
-         * a simulation.
+         * Returns a view of these threads with a separate {@link #dependents} executor, so that a module such as the
+         * store never waits for the application's callbacks. The default returns this instance, which suits a
+         * simulation.
          */
         default Threads reserved() {
             return this;
         }
 
         /**
-         * Waits until a future is done, for a start or an end. Called by the thread that starts or closes a member.
+         * Blocks until the given future is complete. Called by the thread that starts or closes a member.
          *
-         * @throws InterruptedException if the thread is not to wait any longer
+         * @throws InterruptedException if the thread is interrupted while waiting
          */
         void await(CompletableFuture<?> future) throws InterruptedException;
 
         /**
-         * Called by a thread of the application that is about to wait until a request is answered. In a simulation, time
-         * passes only in here: the future is done afterwards.
+         * Called before an application thread blocks on a request's future. A simulation advances its time here until
+         * the future is complete.
          */
         default void beforeWait(CompletableFuture<?> future) {}
 
-        /** The heap on which the work runs. Unknown by default, so that no simulation depends on its process. */
+        /**
+         * Returns the size and layout of the JVM heap. The default is {@link Heap#UNKNOWN}, so that a simulation does
+         * not depend on the JVM that runs it.
+         */
         default Heap heap() {
             return Heap.UNKNOWN;
         }
 
-        /** How many bytes of the {@link #heap} have outlived garbage collections; 0 if that is not known. */
+        /**
+         * Returns the number of bytes on the {@link #heap} that have survived garbage collection, or 0 if it is
+         * unknown.
+         */
         default long liveHeapBytes() {
             return 0;
         }
 
-        /** How many bytes of the {@link #heap} the collector can surely fill with live objects; 0 if that is not known. */
+        /**
+         * Returns the number of bytes of the {@link #heap} that can safely be filled with live objects, or 0 if it is
+         * unknown.
+         */
         default long usableHeapBytes() {
             return heap().maxBytes();
         }
 
-        /** How many bytes of the {@link #heap} are in use now, including garbage; 0 if that is not known. Must be cheap. */
+        /**
+         * Returns the number of bytes of the {@link #heap} that are in use, including garbage, or 0 if it is unknown.
+         * This method must be cheap.
+         */
         default long usedHeapBytes() {
             return liveHeapBytes();
         }
 
-        /** Collects all garbage if it can, so that {@link #liveHeapBytes} is exact. May pause the process. */
+        /**
+         * Requests a full garbage collection, so that {@link #liveHeapBytes} is accurate. This may pause the process.
+         */
         default void collectGarbage() {}
 
         /**
-         * Creates the pools on which all groups of a host run.
+         * Creates the thread pools that all groups of a host share.
          *
-         * @param name part of the threads' names
-         * @param onError receives a failure that must stop the host, such as that of the shared log; it must not block
-         * @throws UnsupportedOperationException by default
+         * @param name a name to include in the thread names
+         * @param onError receives a failure that must stop the host, such as a failure of the shared log; it must not
+         *     block
+         * @throws UnsupportedOperationException in the default implementation
          */
         default Pools share(String name, Clock clock, Consumer<Throwable> onError) {
             throw new UnsupportedOperationException(getClass().getName() + " cannot run a host: implement share");
@@ -139,31 +162,38 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     }
 
     /**
-     * A hosted replica as the catalogue of groups lists it.
+     * Identifies a replica on a host, as recorded in the cluster's catalog of groups. For Coracle's own modules;
+     * applications do not need this type.
      *
      * @param group the group's name
-     * @param groupId the id with which it is {@linkplain Network#attach attached}
-     * @param clusterId the group's own cluster id
-     * @param memberId the replica's id in the group
-     * @param key names its log and its directory on this host
-     * @param firstMembers the ids of the members that founded the group
+     * @param groupId the ID under which the group is {@linkplain Network#attach attached} to the network
+     * @param clusterId the group's own cluster ID
+     * @param memberId the replica's member ID in the group
+     * @param key identifies the replica's log and directory on this host
+     * @param firstMembers the IDs of the group's initial members
      */
     public record Replica(
             String group, long groupId, long clusterId, long memberId, long key, List<Long> firstMembers) {}
 
-    /** The few threads on which the groups of a host run. */
+    /**
+     * The thread pools that all groups of a host share. For Coracle's own modules; applications do not need this
+     * interface.
+     */
     public interface Pools extends AutoCloseable {
         /**
-         * Returns the threads for one group. Their workers can be used at once, and {@link Threads#run} after {@link #start}.
+         * Returns the threads for one group. Their workers can be used immediately, but {@link Threads#run} only after
+         * {@link #start}.
          *
          * @param group the group's name
-         * @param reserved whether the group gets an applier of its own, and threads that other groups cannot use up
+         * @param reserved whether the group gets a dedicated apply thread, and threads that other groups cannot exhaust
          */
         Threads forGroup(String group, boolean reserved);
 
         /**
-         * Called with the new state machine whenever a replica starts, except the root group's. Returns what the replica applies
-         * its commands to, as the observer of {@link RaftBuilder#start(World, StateMachine)}; by default the machine itself.
+         * Lets a simulation wrap the state machine of each starting replica, except the root group's. The wrapper works
+         * as in {@link RaftBuilder#start(World, StateMachine)}.
+         *
+         * @return the state machine to which the replica applies commands; by default the given one
          */
         default <C, R extends @Nullable Object> StateMachine<C, R> observe(
                 Replica replica, StateMachine<C, R> machine) {
@@ -171,42 +201,46 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
-         * Runs tasks that help the log's housekeeping to sync many files at once. By default they run on the calling thread, as
-         * suits a simulation.
+         * Returns the executor with which log maintenance syncs many files in parallel. The default runs tasks on the
+         * calling thread, which suits a simulation.
          */
         default Executor diskHelpers() {
             return Runnable::run;
         }
 
         /**
-         * Starts to write the shared log, and to run its housekeeping. Called once.
+         * Starts the threads that write and maintain the shared log. Called once.
          *
-         * @param log its {@code sync} makes the writes of all groups durable
-         * @param flush sends the messages of all groups; it runs after each round of their event loops, and must not block
+         * @param log the shared log, whose {@code sync} makes the writes of all groups durable
+         * @param flush sends the queued messages of all groups. It runs after each round of their event loops, and must
+         *     not block
          */
         void start(LogStore log, Runnable flush);
 
         /**
-         * Stops using the log and the network. Called after all nodes have stopped, and before the log is closed. Workers and
-         * callbacks still run, and their threads end when they are idle.
+         * Stops using the log and the network. Called after all replicas have stopped, and before the log is closed.
+         * Workers and callbacks continue to run, and their threads exit when they are idle.
          */
         @Override
         void close();
     }
 
-    /** Does one thing after the other. */
+    /**
+     * An executor that runs tasks sequentially, immediately or after a delay. For Coracle's own modules; applications
+     * do not need this interface.
+     */
     public interface Worker extends AutoCloseable {
-        /** Does something soon. Nothing is done after the end. */
+        /** Runs a task as soon as possible. The task is dropped if this worker has been closed. */
         void execute(Runnable task);
 
-        /** Does something after a while. Nothing is done after the end. */
+        /** Runs a task after the given delay. The task is dropped if this worker has been closed by then. */
         void schedule(Runnable task, long delayNanos);
 
         /**
-         * Does something after each period until the end, whatever it throws. The machine's workers need no memory for that,
-         * so the task runs again after a full heap.
+         * Runs a task periodically until this worker is closed, even if the task throws. The production implementation
+         * reschedules without allocating, so the task keeps running after the heap has been full.
          *
-         * @param periodNanos greater than 0
+         * @param periodNanos the period in nanoseconds, greater than 0
          */
         default void repeat(Runnable task, long periodNanos) {
             schedule(
@@ -217,29 +251,30 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
                     periodNanos);
         }
 
-        /** Ends; what is under way is finished. */
+        /** Closes this worker. A task that is already running is allowed to finish. */
         @Override
         void close();
     }
 
     /**
-     * A member as its network sees it.
+     * The parameters for opening a member's network endpoint. For Coracle's own modules; applications do not need this
+     * type.
      *
-     * @param id its id
-     * @param clusterId its cluster
-     * @param incarnation the identity of its directory
-     * @param dialect its cluster's, by which the members speak to each other
-     * @param listenAddress where it listens, {@code host:port}
-     * @param snapshots what it sends from and receives into
-     * @param maxSnapshotTransfers how many snapshots may be on their way at once, in each direction
-     * @param snapshotBytesPerSecond how many bytes of snapshots may pass in a second, in each direction; 0 for no limit
-     * @param random randomness for the waits between attempts
-     * @param admission who may talk to it
-     * @param listener hears of refusals
-     * @param callHandler answers requests
-     * @param raftServiceHandler answers raftify's requests; null if they are not served
-     * @param serverCredentials TLS for those who call, or null
-     * @param channelCredentials TLS for those who are called, or null
+     * @param id the member's ID
+     * @param clusterId the ID of the member's cluster
+     * @param incarnation the unique ID of the member's data directory
+     * @param dialect the cluster's wire protocol
+     * @param listenAddress the {@code host:port} address to listen on
+     * @param snapshots the store from which snapshots are sent, and into which they are received
+     * @param maxSnapshotTransfers the maximum number of concurrent snapshot transfers in each direction
+     * @param snapshotBytesPerSecond the bandwidth limit for snapshots in each direction, or 0 for no limit
+     * @param random the source of jitter for retry backoff
+     * @param admission decides which peers may connect
+     * @param listener is notified of refused connections
+     * @param callHandler handles incoming requests
+     * @param raftServiceHandler handles raftify's requests, or null if they are not served
+     * @param serverCredentials the TLS credentials for incoming connections, or null
+     * @param channelCredentials the TLS credentials for outgoing connections, or null
      */
     public record Binding(
             long id,
@@ -258,42 +293,56 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             @Nullable ServerCredentials serverCredentials,
             @Nullable ChannelCredentials channelCredentials) {}
 
-    /** What binds and calls. */
+    /**
+     * A factory for the network endpoints of members and clients. For Coracle's own modules; applications do not need
+     * this interface.
+     */
     public interface Networks {
-        /** Opens the port. Requests are answered from now on, messages are taken once the transport was started. */
+        /**
+         * Opens a member's listening port. Requests are served immediately, and Raft messages are accepted once the
+         * transport has been started.
+         */
         Network bind(Binding binding) throws IOException;
 
         /**
-         * Like {@link #bind}, for the root group of a host, whose id is below 2^32. Further groups can be {@linkplain
-         * Network#attach attached} to the result. Hosts and single members refuse each other.
+         * Opens a host's listening port for its root group, like {@link #bind}. The host's ID must be below 2^32.
+         * Further groups can be {@linkplain Network#attach attached} to the result. Hosts and standalone members reject
+         * each other's connections.
          *
-         * @throws UnsupportedOperationException by default
+         * @throws UnsupportedOperationException in the default implementation
          */
         default Network bindHost(Binding binding) throws IOException {
             throw new UnsupportedOperationException(
                     "world: its networks cannot carry a RaftHost; implement World.Networks.bindHost");
         }
 
-        /** Calls in nobody's name. */
+        /**
+         * Creates an endpoint that sends requests as a client, without a member ID.
+         *
+         * @param credentials the TLS credentials, or null for unencrypted connections
+         */
         Caller caller(@Nullable ChannelCredentials credentials);
 
         /**
-         * Like {@link #caller(ChannelCredentials)}, for calls that clusters of another kind must refuse. The default
-         * implementation ignores the kind.
+         * Creates a client endpoint like {@link #caller(ChannelCredentials)}, whose requests only clusters of the given
+         * kind accept. The default implementation ignores the kind.
          *
-         * @param clusterKind the text of a {@link ClusterKind}
+         * @param clusterKind the string form of a {@link ClusterKind}
          */
         default Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
             return caller(credentials);
         }
     }
 
-    /** The machine's. Its threads run the application's code with the caller's context class loader. */
+    /**
+     * Returns the production environment, with the system clock, file system, network and threads. Its threads run
+     * application code with the caller's context class loader.
+     */
     public static World real() {
         return new World(new RealClock(), new FileDisk(), new SecureRandom(), new RealThreads(), new GrpcNetworks());
     }
 
-    /** The calendar's time in milliseconds since 1970. Consensus does not depend on it. */
+    /** Returns the wall-clock time in milliseconds since the epoch. Consensus does not depend on this time. */
     public long timeMillis() {
         return clock.timeMillis();
     }

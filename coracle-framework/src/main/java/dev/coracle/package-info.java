@@ -1,7 +1,7 @@
 /**
- * The framework: a state machine of yours, replicated. Implement {@link dev.coracle.StateMachine}, start a {@link
- * dev.coracle.Raft} on each member, and propose commands or read the state through any of them. Membership, addresses,
- * forwarding to the leader, snapshots and restarts are taken care of.
+ * Replicated state machines with the Raft consensus algorithm. Implement {@link dev.coracle.StateMachine}, start a
+ * {@link dev.coracle.Raft} member in each process, and then propose commands or read the state through any member.
+ * Coracle handles membership, address discovery, forwarding to the leader, snapshots and restarts.
  */
 @NullMarked
 package dev.coracle;
