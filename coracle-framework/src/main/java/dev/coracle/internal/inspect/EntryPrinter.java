@@ -19,9 +19,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints the entries of a log, one a line.
+ * Prints the entries of a log, one per line.
  *
- * @param decoders are tried in turn; each gives the text of a command, or nothing if the bytes are not its own
+ * @param decoders the command decoders, which are tried in order; each returns a command's string form, or empty if it
+ *     does not recognize the bytes
  */
 public record EntryPrinter(
         FoundLog found, List<Function<byte[], Optional<String>>> decoders, boolean raw, boolean asJson) {
@@ -100,7 +101,7 @@ public record EntryPrinter(
         return data == null ? new byte[0] : data;
     }
 
-    /** Somebody else's bytes: enough of them to tell whose. */
+    /** Formats bytes that no decoder recognizes, as their length and a hexadecimal prefix. */
     private static String undecoded(byte[] data) {
         return data.length + " bytes " + hex(Arrays.copyOf(data, Math.min(data.length, MAX_BYTES_SHOWN)))
                 + (data.length > MAX_BYTES_SHOWN ? "..." : "");

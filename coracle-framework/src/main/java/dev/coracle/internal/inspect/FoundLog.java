@@ -17,11 +17,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log and its surroundings.
+ * A log that was found on disk, together with the metadata of its directory.
  *
- * @param file null in a directory of somebody else
- * @param host null unless the directory is a host's
- * @param group null unless it is one of that host's groups
+ * @param file the cluster file, or null if the directory was not written by Coracle's framework
+ * @param host the host's contents, or null if the directory does not belong to a host
+ * @param group the name of the hosted group, or null if the log is not that of a hosted group
  */
 public record FoundLog(
         LogContents log,
@@ -29,13 +29,16 @@ public record FoundLog(
         String kind,
         @Nullable StoredHost host,
         @Nullable String group) {
-    /** Null in a directory of somebody else. */
+    /** Returns the log's format, or null if the directory was not written by Coracle's framework. */
     @Nullable
     LogFormat format() {
         return file == null ? null : file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(0) : NativeFormat.INSTANCE;
     }
 
-    /** How configuration changes are written there: as etcd does it, unless a directory of ours says something else. */
+    /**
+     * Returns the codec for the log's configuration changes. This is etcd's codec unless the cluster file specifies
+     * another format.
+     */
     ConfChangeCodec changes() {
         LogFormat format = format();
         return format == null ? EtcdConfChangeCodec.INSTANCE : format.changes();

@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the log in a directory, and opens it for reading.
  *
- * @param group the group that is wanted of a host; null for the root group
+ * @param group the hosted group whose log to open, or null for the root group
  */
 public record LogFinder(Disk disk, @Nullable String group) {
-    /** What to do with a log that was found. */
+    /** Processes a log that was found. */
     public interface Action {
         void on(FoundLog found) throws StorageException, IOException;
     }
 
-    /** Runs an action on the log, and returns the status for the process. */
+    /** Runs an action on the log in a directory, and returns the exit status for the process. */
     public int read(Path directory, Consumer<String> notes, Action action) {
         try {
             if (HostContents.isIn(disk, directory)) {
@@ -79,7 +79,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
         return WalVerdict.SOUND.exitStatus();
     }
 
-    /** What the framework says of its own directory; null for a directory of somebody else. */
+    /** Reads the cluster file next to the log. Returns null if there is none or it cannot be read. */
     private @Nullable ClusterFile ownFile(WalLocation location, Consumer<String> notes) throws IOException {
         Path parent = location.log().toAbsolutePath().getParent();
         if (parent == null || !disk.exists(parent.resolve(ClusterFile.NAME))) {

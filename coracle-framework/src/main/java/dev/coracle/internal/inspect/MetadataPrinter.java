@@ -31,10 +31,10 @@ public final class MetadataPrinter {
     private MetadataPrinter() {}
 
     /**
-     * What the newest snapshot holds.
+     * A summary of the newest snapshot.
      *
-     * @param version of what the framework writes before the application's state; 0 for nothing
-     * @param state the application's summary, if it has one
+     * @param version the version of the framework's snapshot header, or 0 if there is no header
+     * @param state the application's summary of its state, or null if it provides none
      */
     public record Head(int version, @Nullable String state) {
         static final Head NONE = new Head(0, null);
@@ -163,7 +163,7 @@ public final class MetadataPrinter {
         return text.toString();
     }
 
-    /** The ids, with the addresses where the directory knows them. */
+    /** Formats member IDs, adding each member's address if the cluster file has it. */
     private static String ids(List<Long> ids, FoundLog found, boolean raw) {
         ClusterFile file = found.file();
         return ids.stream()

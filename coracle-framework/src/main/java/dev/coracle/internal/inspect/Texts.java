@@ -2,11 +2,11 @@ package dev.coracle.internal.inspect;
 
 import java.util.Locale;
 
-/** Keeps an application's text from breaking a line of JSON or of a table. */
+/** Escapes an application's strings for output in JSON or in a table. */
 final class Texts {
     private Texts() {}
 
-    /** As JSON has it. */
+    /** Returns a string as a quoted JSON string literal. */
     static String quoted(String text) {
         StringBuilder out = new StringBuilder().append('"');
         text.chars().forEach(unit -> {
@@ -21,7 +21,9 @@ final class Texts {
         return out.append('"').toString();
     }
 
-    /** The text without what would begin a line or act on a terminal. */
+    /**
+     * Returns a string with its control characters escaped, so that it stays on one line and cannot control a terminal.
+     */
     static String oneLine(String text) {
         StringBuilder out = new StringBuilder();
         text.chars().forEach(unit -> {

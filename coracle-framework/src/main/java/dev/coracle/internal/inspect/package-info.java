@@ -1,4 +1,4 @@
-/** What {@code Inspector} is made of: finding a log on disk, and printing its entries and its metadata. */
+/** The implementation of {@code Inspector}: finding a log on disk, and printing its entries and metadata. */
 @NullMarked
 package dev.coracle.internal.inspect;
 

@@ -55,7 +55,10 @@ public final class AddressDiscovery {
         this.timing = timing;
     }
 
-    /** Asks the other members for missing addresses: those of members added while this node was down. */
+    /**
+     * Asks the other members for the addresses that this node lacks, such as those of members that were added while it
+     * was down.
+     */
     void askForAddresses(Consumer<Map<Long, String>> onFound) {
         List<String> others = view.otherAddresses();
         if (node.hasStopped() || others.isEmpty() || !lacksAddresses() || !querying.compareAndSet(false, true)) {

@@ -35,13 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * raftify's log format: entries and snapshots contain only the application's bytes. Metadata that a native cluster
- * replicates is local here. Addresses come from tickets, configuration changes and other members, and are stored in the
- * data directory. Reserved ids exist only in the leader's memory.
+ * raftify's log format, in which entries and snapshots contain only the application's bytes. Metadata that a native
+ * cluster replicates is kept locally here. Addresses come from join tickets, configuration changes and other members,
+ * and are stored in the data directory. Reserved IDs exist only in the leader's memory.
  *
- * <p>An entry's context is its proposer's sequence number. raftify counts from 0 and treats any entry with a pending
+ * <p>An entry's context is its proposer's sequence number. raftify counts from 0, and treats any entry with a pending
  * number as its own. Coracle therefore starts at a random number above 2^32, which avoids collisions and lets a member
- * recognize its entries when another node leads.
+ * recognize its own entries when another node is the leader.
  */
 public final class RaftifyFormat implements LogFormat {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -98,12 +98,15 @@ public final class RaftifyFormat implements LogFormat {
 
     // ---- entries that another leader appends for this node
 
-    /** Registers a reply for the result of the entry with this context, once it is applied locally. */
+    /**
+     * Registers a callback that receives the result of the entry with the given context once that entry is applied
+     * locally.
+     */
     void await(byte[] context, Reply<@Nullable Object> reply) {
         pending.put(sequenceOf(context), reply);
     }
 
-    /** Unregisters a reply; returns false if it is no longer pending. */
+    /** Unregisters the callback for a context. Returns false if the callback is no longer pending. */
     boolean forget(byte[] context) {
         return pending.remove(sequenceOf(context)) != null;
     }
@@ -137,12 +140,15 @@ public final class RaftifyFormat implements LogFormat {
         addresses.putAll(found);
     }
 
-    /** A member's address as learned outside the log, or null. */
+    /** Returns a member's address as learned outside the log, or null if unknown. */
     public @Nullable String addressOf(long id) {
         return addresses.get(id);
     }
 
-    /** The member table for a configuration, with missing addresses filled in from the learned ones. */
+    /**
+     * Returns the member table for a configuration, with missing addresses filled in from those learned outside the
+     * log.
+     */
     MemberTable table(ConfState configuration, MemberTable before) {
         SortedMap<Long, MemberTable.Details> updates = Ids.byId();
         addresses.forEach((id, address) -> {

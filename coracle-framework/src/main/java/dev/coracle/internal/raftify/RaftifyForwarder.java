@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Remembers which members run raftify, and forwards tasks to them when they lead. */
 public final class RaftifyForwarder implements ForeignLeaders {
-    /** Creates the proxy for a leader. */
+    /** Creates the proxy for a leader that runs raftify. */
     public interface Leaders {
         RaftifyLeader at(long id, String address);
     }
@@ -37,7 +37,7 @@ public final class RaftifyForwarder implements ForeignLeaders {
         if (!Calls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
             return false;
         }
-        // A concurrent call may have added the address already. This call must be retried too.
+        // Return true even if a concurrent call has already added the address, because this call must be retried too.
         addresses.add(address);
         return true;
     }

@@ -48,8 +48,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs tasks on a leader that runs raftify. Its responses carry little information and may falsely report success,
- * so outcomes are confirmed in the local log. An outcome not confirmed by the deadline is unknown.
+ * A proxy that performs tasks on a leader that runs raftify. raftify's responses carry little information and may
+ * falsely report success, so outcomes are confirmed in the local log. An outcome that is not confirmed by the deadline
+ * is unknown.
  *
  * <p>Commands are sent as raft-rs's forwarded proposals, with a context chosen here. The entry keeps the context, which
  * matches its result to the request. raftify's {@code Propose} call is unsuitable: it uses a sequence number that the
@@ -92,7 +93,10 @@ public final class RaftifyLeader {
         this.client = client;
     }
 
-    /** Translates a task into raftify's requests. Does not block; the reply is called exactly once. */
+    /**
+     * Performs a task by translating it to raftify's requests. Does not block, and completes {@code reply} exactly
+     * once.
+     */
     @SuppressWarnings("unchecked") // The reply's type is the result type of the task.
     void perform(LeaderTask<?> task, long deadlineNanos, Reply<?> reply) {
         if (task instanceof ProposeTask<?> command) {
@@ -116,7 +120,7 @@ public final class RaftifyLeader {
 
     // ---- commands
 
-    /** Replicates a command, and replies with the local state machine's result. */
+    /** Replicates a command, and completes {@code reply} with the local state machine's result. */
     private void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
         byte[] context = format.nextContext();
         Entry entry = new Entry(0, 0, EntryType.NORMAL, data, context);
@@ -148,7 +152,7 @@ public final class RaftifyLeader {
 
     // ---- members
 
-    /** Gets an id for a node that wants to join. */
+    /** Reserves an ID for a node that wants to join. */
     private void reserve(String address, long deadlineNanos, Reply<Ticket> reply) {
         onResponse(client.requestId(new RequestIdArgs(address), timeLeft(deadlineNanos)), reply, response -> {
             if (response.code() == ResultCode.OK && response.error().isEmpty()) {
@@ -177,7 +181,9 @@ public final class RaftifyLeader {
         return addresses;
     }
 
-    /** Changes the membership, and replies with the ids once all changes are applied locally. */
+    /**
+     * Changes the membership, and completes {@code reply} with the members' IDs once all changes are applied locally.
+     */
     private void change(
             List<String> addresses, List<ConfChangeSingle> changes, long deadlineNanos, Reply<List<Long>> reply) {
         ChangeConfigArgs args = new ChangeConfigArgs(addresses, changes);
@@ -197,7 +203,10 @@ public final class RaftifyLeader {
         });
     }
 
-    /** The failure in a response, or null. An error text counts even if the result type is {@code SUCCESS}. */
+    /**
+     * Returns the failure in a response, or null on success. An error message counts as a failure even if the result
+     * type is {@code SUCCESS}.
+     */
     private @Nullable Failure failure(ChangeConfigResponse response) {
         if (response.error().isEmpty() && response.resultType() == ChangeConfigResultType.SUCCESS) {
             return null;
@@ -210,7 +219,7 @@ public final class RaftifyLeader {
         };
     }
 
-    /** Whether a configuration reflects all the changes. */
+    /** Returns whether a configuration reflects all the given changes. */
     static boolean isApplied(ConfState configuration, List<ConfChangeSingle> changes) {
         for (ConfChangeSingle change : changes) {
             boolean learner = configuration.learners().contains(change.nodeId())
@@ -254,7 +263,7 @@ public final class RaftifyLeader {
                 if (failure != null) {
                     reply.failed(failure);
                 } else if (member == node.id()) {
-                    // A removed member may never see its removal in the log.
+                    // Do not wait for the local log, because a removed member may never see its own removal there.
                     reply.done(Done.DONE);
                 } else {
                     awaitMembers(
@@ -284,7 +293,7 @@ public final class RaftifyLeader {
                         () -> reply.done(Done.DONE)));
     }
 
-    /** Transfers leadership to a voter, and replies once it leads. */
+    /** Transfers leadership to a voter, and completes {@code reply} once that voter is the leader. */
     private void transfer(long target, long deadlineNanos, Reply<Done> reply) {
         if (target == id) {
             reply.done(Done.DONE);
@@ -295,7 +304,10 @@ public final class RaftifyLeader {
         }
     }
 
-    /** Repeats the request until the target leads: a transfer to a target that is not ready fails silently. */
+    /**
+     * Requests a leadership transfer, and retries until the target is the leader. A transfer to a target that is not
+     * ready fails silently.
+     */
     private void requestTransfer(long target, long deadlineNanos, Reply<Done> reply) {
         Message request = new Message.TransferLeader(target, id, node.term());
         long retryAtNanos = Math.min(deadlineNanos, timing.nanoTime() + TRANSFER_RETRY_NANOS);
@@ -340,7 +352,10 @@ public final class RaftifyLeader {
         });
     }
 
-    /** Runs {@code next} once the condition holds. Fails the reply at the deadline, or if the node stops. */
+    /**
+     * Runs {@code next} once the local configuration meets the condition. Fails {@code reply} at the deadline, or if
+     * the node stops.
+     */
     private void awaitMembers(
             Predicate<ConfState> condition, String description, long deadlineNanos, Reply<?> reply, Runnable next) {
         if (condition.test(replica.membership().configuration())) {

@@ -15,9 +15,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of a leader whose followers may run raftify: ids are reserved in memory only, and may be reused. */
+/**
+ * The membership policy of a leader whose followers may run raftify: member IDs are reserved only in memory, and may be
+ * reused.
+ */
 public final class RaftifyLeaderRules implements LeaderRules {
-    /** Guarded by this. */
+    /** The lowest ID that this leader has not reserved yet. Guarded by {@code this}. */
     private long nextId;
 
     @Override
@@ -25,7 +28,9 @@ public final class RaftifyLeaderRules implements LeaderRules {
         reply.done(reserve(local.replica().membership().table()));
     }
 
-    /** Gives an existing member its current id, as raftify does. */
+    /**
+     * Chooses the ID for a join ticket. As in raftify, a node at an existing member's address gets that member's ID.
+     */
     @Override
     public void ticketId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
@@ -46,19 +51,24 @@ public final class RaftifyLeaderRules implements LeaderRules {
         return id;
     }
 
-    /** Accepts the id of a removed node, because raftify reuses ids. */
+    /**
+     * Refuses an ID only if it belongs to a member at a different address. The ID of a removed node is accepted,
+     * because raftify reuses IDs.
+     */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
         String normalized = SocketAddresses.format(SocketAddresses.parse(address));
         MemberTable.Details known = members.table().member(id);
-        // Two nodes may have been given the same id, by one raftify leader or by two.
+        // Two nodes may have been given the same ID, either by one raftify leader or by two.
         return known == null || known.address().isEmpty() || known.address().equals(normalized)
                 ? null
                 : Ids.nameOf(id) + " is a member at " + known.address() + ", and not at " + normalized
                         + ": remove it first, or start the new node with an empty directory to get another id";
     }
 
-    /** raftify nodes give up joining at the first refusal, and do not answer Coracle's calls. */
+    /**
+     * Returns false, because raftify nodes give up joining at the first refusal, and do not respond to Coracle's calls.
+     */
     @Override
     public boolean waitsForSilentVoters() {
         return false;
@@ -75,7 +85,9 @@ public final class RaftifyLeaderRules implements LeaderRules {
                 + "and keep the addresses that they were added with";
     }
 
-    /** True for a node that runs raftify, which does not know Coracle's calls. */
+    /**
+     * Completes with true if the joining node runs raftify, which is detected by its not supporting Coracle's calls.
+     */
     @Override
     public CompletableFuture<Boolean> storesOnlyAfterJoining(TaskContext local, long joiner) {
         String address = String.valueOf(local.contacts().addressOf(joiner));

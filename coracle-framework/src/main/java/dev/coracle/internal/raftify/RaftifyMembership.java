@@ -28,8 +28,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The membership protocol of clusters that may include raftify nodes. The log records little more than member ids.
- * Addresses come from tickets, from the contexts of configuration changes and from other members.
+ * The membership protocol of clusters that may include raftify nodes. The log records little more than member IDs.
+ * Addresses come from join tickets, from the contexts of configuration changes, and from other members.
  */
 public final class RaftifyMembership implements RootProtocol {
     private final NodeSlot node;
@@ -104,8 +104,8 @@ public final class RaftifyMembership implements RootProtocol {
     @Override
     public void configure(NodeConfig.Builder config) {
         ClusterFile file = directory.member();
-        // raftify disables checkQuorum by default, so a lagging node campaigns in ever higher terms. Members that
-        // ignored it while they have a leader would lock it out permanently.
+        // Disable checkQuorum, as raftify does by default. A lagging raftify node campaigns in ever higher terms, and
+        // members that ignored it while they have a leader would lock it out permanently.
         config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
                 .checkQuorum(false)
                 .shareCommit(true);
@@ -142,7 +142,7 @@ public final class RaftifyMembership implements RootProtocol {
 
     @Override
     public void leaderChanged(long leader) {
-        // Another implementation may be listening at a known address by now.
+        // Forget which addresses run raftify, because a different implementation may be listening there by now.
         forwarder.forgetAll();
     }
 
@@ -155,8 +155,8 @@ public final class RaftifyMembership implements RootProtocol {
     }
 
     /**
-     * Stops only once this node has no leader. raftify reuses ids, so the removal in the log may be that of an earlier
-     * node with the same id.
+     * Stops this member after its removal, but only once it has no leader. raftify reuses IDs, so the removal in the
+     * log may refer to an earlier node with the same ID.
      */
     @Override
     public void removalApplied() {
@@ -181,7 +181,8 @@ public final class RaftifyMembership implements RootProtocol {
     @Override
     public boolean learn(Map<Long, String> addresses) {
         if (replica.membership().equals(Membership.NONE)) {
-            // The member is starting. Recording its empty membership would erase the one in the cluster file.
+            // Ignore the addresses while the member is starting. Recording its empty membership would erase the one in
+            // the cluster file.
             return false;
         }
         discovery.learn(addresses);

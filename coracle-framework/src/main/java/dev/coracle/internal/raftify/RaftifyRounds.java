@@ -29,19 +29,19 @@ import org.jspecify.annotations.Nullable;
  * for the same change would compete.
  */
 final class RaftifyRounds {
-    /** Calls one node. */
+    /** Sends the request to one node. */
     interface Request<A> {
         CompletableFuture<A> send(RaftServiceClient client, Duration timeout);
     }
 
     /** Checks a response. */
     interface Validator<A> {
-        /** The retryable error in a response, or null on success. */
+        /** Returns the retryable error in a response, or null on success. */
         @Nullable
         String error(A response) throws RejectedException;
     }
 
-    /** A rejection that must not be retried. */
+    /** Signals a rejection that must not be retried. */
     static final class RejectedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -52,7 +52,7 @@ final class RaftifyRounds {
 
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** Longer than raftify's own timeout for a change, which is two seconds. */
+    /** The timeout of one call. It is longer than raftify's own two-second timeout for a change. */
     private static final long CALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final Caller caller;
@@ -65,7 +65,7 @@ final class RaftifyRounds {
         this.clock = clock;
     }
 
-    /** Requests an id and the member list. The future fails with a {@link StartException}. */
+    /** Requests a member ID and the member list. On failure, the future completes with a {@link StartException}. */
     CompletableFuture<RequestIdResponse> requestId(List<String> addresses, String ownAddress, long deadlineNanos) {
         return new Rounds<RequestIdResponse>(
                         addresses,
@@ -87,7 +87,7 @@ final class RaftifyRounds {
         }
     }
 
-    /** Requests that a node be added as a voter. The future fails with a {@link StartException}. */
+    /** Requests that a node be added as a voter. On failure, the future completes with a {@link StartException}. */
     CompletableFuture<ChangeConfigResponse> add(
             List<String> addresses, long id, String ownAddress, long deadlineNanos) {
         ChangeConfigArgs args =
@@ -108,14 +108,17 @@ final class RaftifyRounds {
                 .begin();
     }
 
-    /** The progress of one request. */
+    /** The retry state of one request. */
     private final class Rounds<A> {
         private final List<String> addresses;
         private final Request<A> request;
         private final Validator<A> validator;
         private final long deadlineNanos;
         private final CompletableFuture<A> future = new CompletableFuture<>();
-        /** Whether any member has responded. Its error is more useful than later failures to reach others. */
+        /**
+         * Whether any member has responded. A member's error is then kept, because it is more useful than later
+         * failures to reach other members.
+         */
         private boolean anyResponse;
 
         private String lastError = "no request was sent";

@@ -152,7 +152,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     private static ChangeConfigResultType resultType(Failure failure) {
         return switch (failure.kind()) {
             case REFUSED_CONFIG, CHANGE_PENDING, REFUSED_TRANSFER, TOO_LARGE -> ChangeConfigResultType.REJECTED;
-            // Never WrongLeader, which makes raftify's client panic. Forwarding was already retried here.
+            // Never return WrongLeader, which makes raftify's client panic. Forwarding has already been retried here.
             case TIMED_OUT, NO_LEADER, NOT_LEADER -> ChangeConfigResultType.TIMEOUT_ERROR;
             case OVERLOADED,
                     NO_SPACE,
@@ -199,7 +199,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         reply.done(new GetPeersResponse(peersJson(view.members())));
     }
 
-    /** The members in raftify's JSON format. */
+    /** Returns the members in raftify's JSON format. */
     static String peersJson(List<Member> members) {
         StringJoiner json = new StringJoiner(",", "{", "}");
         for (Member member : members) {
@@ -214,7 +214,10 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         return member.role() == Member.Role.LEARNER ? InitialRole.LEARNER : InitialRole.VOTER;
     }
 
-    /** The members in raftify's binary format. It holds only IP addresses, so members with host names are omitted. */
+    /**
+     * Returns the members in raftify's binary format. That format holds only IP addresses, so members with host names
+     * are omitted.
+     */
     private Bytes peers() {
         SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = Ids.byId();
         for (Member member : view.members()) {

@@ -17,10 +17,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A ticket for joining a cluster of raft-rs's dialect, requested from any member through raftify's service.
+ * A ticket for joining a cluster that uses raft-rs's dialect, requested from any member through raftify's service.
  *
- * @param id the id reserved for the node
- * @param members the members when the ticket was issued
+ * @param id the member ID reserved for the joining node
+ * @param members the members at the time the ticket was issued
  */
 public record RaftifyTicket(long id, List<Member> members) {
     /**

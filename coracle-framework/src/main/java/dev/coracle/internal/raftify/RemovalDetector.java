@@ -39,7 +39,7 @@ public final class RemovalDetector {
     private final Caller caller;
     private final long electionNanos;
 
-    /** Consecutive checks that found no leader. Used by the worker thread only. */
+    /** The number of consecutive checks that found no leader. Accessed only by the worker thread. */
     private int leaderlessChecks;
 
     public RemovalDetector(
@@ -76,7 +76,7 @@ public final class RemovalDetector {
         Membership membership = replica.membership();
         ConfState configuration = membership.configuration();
         if (!configuration.contains(node.id())) {
-            return; // Still joining, or the local log already has the removal.
+            return; // This member is still joining, or its log already has the removal.
         }
         SortedMap<Long, String> voters = Ids.byId();
         for (long voter : configuration.voters()) {
@@ -105,7 +105,10 @@ public final class RemovalDetector {
                 });
     }
 
-    /** Whether the member list of the node at an address omits this member; false if the node does not reply. */
+    /**
+     * Checks whether the member list of the node at an address omits this member. The future completes with false if
+     * the node does not respond.
+     */
     private CompletableFuture<Boolean> omitsThisMember(String address, SortedMap<Long, String> voters) {
         try {
             return caller.raftService(address)
@@ -122,7 +125,10 @@ public final class RemovalDetector {
         }
     }
 
-    /** Whether raftify's JSON member list has the id as a key. No string value can match this pattern. */
+    /**
+     * Returns whether raftify's JSON member list has the ID as a key. No string value can match the pattern that is
+     * searched for.
+     */
     private static boolean lists(String json, long id) {
         return json.contains("\"" + Long.toUnsignedString(id) + "\":{");
     }

@@ -1,5 +1,6 @@
 /**
- * Everything that raft-rs's dialect does differently, and raftify's service.
+ * Interoperability with raftify: the log format and membership protocol of raft-rs's dialect, and raftify's gRPC
+ * service.
  *
  * <p>May use the API's values and interfaces, and the internal packages up to {@code client} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.

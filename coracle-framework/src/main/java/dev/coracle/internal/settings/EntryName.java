@@ -3,7 +3,7 @@ package dev.coracle.internal.settings;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One entry of one cluster's log, written as {@code CLUSTER:INDEX}. */
+/** Identifies one entry in one cluster's log. Its string form is {@code CLUSTER:INDEX}. */
 public record EntryName(long clusterId, long index) {
     private static final Pattern FORMAT = Pattern.compile("(\\p{XDigit}{1,16}):([1-9]\\d{0,17})");
 

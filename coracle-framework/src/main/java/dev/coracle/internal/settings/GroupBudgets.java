@@ -3,18 +3,27 @@ package dev.coracle.internal.settings;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.transport.ByteBudget;
 
-/** What one group gets of the memory and the time that it shares with the other groups of its process. */
+/**
+ * One group's share of the memory limits and the tick schedule that it has in common with the other groups in its
+ * process.
+ */
 public interface GroupBudgets {
-    /** The budgets for effects. They are separate, so that a full one takes no room from the others. */
+    /**
+     * The memory budgets for effects. They are separate, so that exhausting one does not reduce the capacity of the
+     * others.
+     */
     enum EffectBudget {
         BACKLOG,
         TIMERS,
         UNEXPIRED_KEYS,
-        /** Bounds the heap where expired keys stay until their group gets new ones. */
+        /**
+         * The budget for all idempotency keys, including expired ones, which stay in memory until their group stores
+         * new keys.
+         */
         ALL_KEYS
     }
 
-    /** For a group that has its process to itself, so that only its own settings limit it. */
+    /** The budgets of a group that is alone in its process, and is limited only by its own settings. */
     GroupBudgets UNSHARED = new GroupBudgets() {
         @Override
         public void configure(NodeConfig.Builder node) {}
@@ -30,12 +39,12 @@ public interface GroupBudgets {
         }
     };
 
-    /** Makes the group's node draw on the shared limits. */
+    /** Configures the group's Raft node to use the shared limits. */
     void configure(NodeConfig.Builder node);
 
-    /** Opens the group's share of the bytes that the application's requests may take. */
+    /** Opens the group's share of the memory budget for the application's pending requests. */
     ByteBudget.Share openPending(long largestRequestBytes);
 
-    /** Opens a share of the heap that pending effects and keys may take. */
+    /** Opens the group's share of a memory budget for pending effects or idempotency keys. */
     ByteBudget.Share openEffects(EffectBudget budget);
 }

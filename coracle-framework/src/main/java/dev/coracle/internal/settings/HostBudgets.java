@@ -9,15 +9,19 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 
-/** The memory limits that the groups of a host share, and the phases of their ticks. Thread-safe. */
+/** The memory budgets that a host's groups share, and the offsets at which the groups tick. Thread-safe. */
 public final class HostBudgets {
     /**
-     * The number of moments within a tick at which a host's groups tick. Groups of one phase share a round and a frame.
-     * With a single phase, two hosts whose ticks happen to coincide would split the votes of many groups at once.
+     * The number of offsets within a tick interval at which a host's groups tick. Groups with the same offset are
+     * processed together and share network frames. With only one offset, two hosts whose ticks happen to coincide would
+     * cause split votes in many groups simultaneously.
      */
     private static final int PHASES = 2;
 
-    /** Four times the default of a single member, since one group gets a quarter. */
+    /**
+     * The upper bound of the default limit on pending requests. It is four times the default for a standalone member,
+     * because one group may use only a quarter.
+     */
     private static final long MAX_DEFAULT_PENDING_BYTES = 256 << 20;
 
     private static final long MAX_SESSION_BYTES = 512 << 20;
@@ -31,8 +35,8 @@ public final class HostBudgets {
     /**
      * Creates the budgets of a host.
      *
-     * @param heapBytes the size of the heap, or 0 if it is not known
-     * @param maxPendingBytes the limit for the requests of all groups, or 0 for a sixteenth of the heap
+     * @param heapBytes the size of the heap, or 0 if unknown
+     * @param maxPendingBytes the limit on the pending requests of all groups, or 0 for a sixteenth of the heap
      * @param seed a random number, which must differ between hosts
      */
     public HostBudgets(long heapBytes, long maxPendingBytes, long seed) {
@@ -48,12 +52,14 @@ public final class HostBudgets {
         this.seed = seed;
     }
 
-    /** Opens a replica's share of the heap that client sessions may take. */
+    /** Opens a replica's share of the memory budget for client sessions. */
     public ByteBudget.Share openSessions() {
         return sessions.open(0);
     }
 
-    /** Returns the budgets for a replica of the group with this id. They serve for any number of its starts. */
+    /**
+     * Returns the budgets for a replica of the group with the given ID. They can be reused when the replica restarts.
+     */
     public GroupBudgets forGroup(long groupId) {
         double slot = new SplittableRandom(seed + groupId).nextInt(PHASES);
         double phase = (new SplittableRandom(seed).nextDouble() + slot) / PHASES;

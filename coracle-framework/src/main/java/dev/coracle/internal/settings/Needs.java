@@ -1,15 +1,15 @@
 package dev.coracle.internal.settings;
 
 /**
- * What a command needs in order to enter the log.
+ * The requirements that must be met before a command is appended to the log.
  *
- * @param version what all members must have
- * @param room false if the application declares that the command adds no effects
+ * @param version the minimum version that all members must have
+ * @param room whether the command needs free capacity for effects; false if the application declares that it adds none
  */
 public record Needs(Version version, boolean room) {
     public static final Needs USUAL = new Needs(Version.NONE, true);
 
-    /** Allocates nothing for most commands. */
+    /** Returns the requirements with the given values. Avoids an allocation in the common case. */
     public static Needs of(Version version, boolean room) {
         return room && version.isNone() ? USUAL : new Needs(version, room);
     }

@@ -30,9 +30,9 @@ import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A member's settings, collected by {@code RaftBuilder}. Not modified once the member runs. */
+/** A member's settings, as collected by {@code RaftBuilder}. They are not modified once the member is running. */
 public final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements Cloneable {
-    /** How an empty directory becomes a member. */
+    /** How a process with an empty data directory becomes a member: by bootstrapping a cluster or by joining one. */
     public sealed interface Mode {
         /** Creates a single-member cluster, unless a node at one of these addresses already has a cluster. */
         record Create(List<String> companions) implements Mode {}
@@ -40,39 +40,52 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         /** Joins an existing cluster. */
         record Join(List<String> addresses) implements Mode {}
 
-        /** Creates a cluster whose members all start with the same list. */
+        /** Bootstraps a cluster whose initial members all start with the same list of IDs and addresses. */
         record Listed(List<Member> members) implements Mode {}
 
         /**
-         * The founders create the cluster together, and every other empty directory joins it.
+         * The founders (initial members) bootstrap the cluster together, and any other process with an empty directory
+         * joins it.
          *
-         * @param addresses sorted, so that the order in the settings does not matter
+         * @param addresses the founders' addresses, sorted so that their order in the settings does not matter
          */
         record Founders(List<String> addresses) implements Mode {}
     }
 
-    /** The start timeout, in request timeouts. Joining takes several requests, a snapshot, and possibly an election. */
+    /**
+     * The start timeout, as a multiple of the request timeout. Joining takes several requests, a snapshot, and possibly
+     * an election.
+     */
     private static final int START_TIMEOUTS = 6;
 
-    /** raftify's message size limit, minus room for the fields around the entries. */
+    /**
+     * The maximum entry size in raft-rs's dialect: raftify's message size limit, minus an allowance for the message's
+     * other fields.
+     */
     private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
 
-    /** Absent only in the settings of a group type, which serve as a template for {@link #forReplica}. */
+    /**
+     * The application's state machine. It is unset only in the settings of a group type, which serve as a template for
+     * {@link #forReplica}.
+     */
     public S machine;
 
-    /** The target of commands: {@link #machine}, or an observer that wraps it. */
+    /** The object to which commands are applied: {@link #machine}, or an observer that wraps it. */
     public StateMachine<C, R> applied;
 
     public final Codec<C> commands;
     public final Codec<R> results;
 
-    /** The codec of the machine's snapshots; null if it is unknown. */
+    /** The codec of the state machine's snapshots, or null if unknown. */
     public @Nullable Codec<?> stateCodec;
 
-    /** Further codecs whose shapes are checked, by their roles. Immutable, since copies of the settings share it. */
+    /**
+     * Additional codecs whose schemas are checked for incompatible changes, by role. Immutable, since copies of the
+     * settings share the map.
+     */
     public Map<String, Codec<?>> namedCodecs = Map.of();
 
-    /** The id of a shape that is adopted despite forbidden changes. */
+    /** The ID of a codec schema that is accepted despite incompatible changes, or null. */
     public @Nullable String acceptCodecShape;
 
     /** Maps a {@code RaftBuilder} method name to the setting's name in error messages. */
@@ -90,12 +103,15 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     public Mode mode = new Mode.Create(List.of());
 
-    /** Null adopts the dialect of the joined cluster; a new cluster is native. */
+    /**
+     * The protocol dialect. If null, a joining member adopts the cluster's dialect, and a new cluster uses the native
+     * one.
+     */
     public @Nullable Dialect dialect;
 
     public long id;
 
-    /** The member that this one replaces when it joins; 0 for none. */
+    /** The ID of the member that this member replaces when it joins, or 0 for none. */
     public long replaces;
 
     /** Whether this member stays a learner when it joins. */
@@ -105,16 +121,22 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     public String clusterName = "default";
 
-    /** What the member runs, see {@link Kinds}. The start adds the name that the data directory has recorded. */
+    /**
+     * The kind of application that the member runs; see {@link Kinds}. At startup, the application name that is
+     * recorded in the data directory is added.
+     */
     public String kind = Kinds.APPLICATION;
 
-    /** The name of a hosted replica's group; empty for a single member and for the root group of a host. */
+    /** The name of a hosted replica's group. Empty for a standalone member and for a host's root group. */
     public String group = "";
 
-    /** The name of a hosted replica's type; otherwise empty. */
+    /** The name of a hosted replica's group type, or empty for other members. */
     public String type = "";
 
-    /** The {@code GroupService} of a hosted replica, if it has one. Only the API knows its type, which leads to {@code Raft}. */
+    /**
+     * The {@code GroupService} of a hosted replica, if it has one. Declared as {@code Object} because that type refers
+     * to {@code Raft}, on which internal packages must not depend.
+     */
     public @Nullable Object service;
 
     public Duration requestTimeout = Duration.ofSeconds(5);
@@ -122,7 +144,10 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public int electionTicks = 10;
     public int heartbeatTicks = 1;
 
-    /** 0 selects the node's default, which also waits for the log to grow. */
+    /**
+     * The number of entries between snapshots. 0 selects the node's default, which also takes the log's growth into
+     * account.
+     */
     public long snapshotEntries;
 
     public long snapshotBytes = 64 << 20;
@@ -141,15 +166,17 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public long maxPendingBytes = 64 << 20;
     public boolean repeatLostQueries = true;
 
-    /** {@link #maxPendingBytes} if the application has set it, and otherwise 0. */
+    /** The value of {@link #maxPendingBytes} if the application has set it explicitly, and otherwise 0. */
     public long reservedRequestBytes;
 
-    /** What the member shares with other groups in its process, beside its own limits. */
+    /**
+     * The budgets that the member shares with other groups in its process. They apply in addition to its own limits.
+     */
     public GroupBudgets budgets = GroupBudgets.UNSHARED;
 
     public boolean requireData;
 
-    /** A cluster whose calls do not stop this member from founding its own; 0 for none. */
+    /** The ID of a cluster whose calls do not prevent this member from bootstrapping its own cluster, or 0 for none. */
     public long ignoreCluster;
 
     public List<EntryName> skippedEntries = List.of();
@@ -160,24 +187,27 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public List<RaftListener> listeners = new ArrayList<>();
     public boolean daemonThreads = true;
 
-    /** Runs the callbacks of futures; null for the world's executor. */
+    /** The executor for the callbacks of futures, or null to use the internal executor. */
     public @Nullable Executor callbackExecutor;
 
-    /** By the name of the topic. Immutable, since copies of the settings share it. */
+    /** The event publishers, by topic name. Immutable, since copies of the settings share the map. */
     public Map<String, TopicPublisher<?>> publishers = Map.of();
 
-    /** The application version with which effects begin; 0 if the application has always had them. */
+    /** The first application version that uses effects, or 0 if the application has always used them. */
     public int effectsSince;
 
-    /** The limit on the pending events and messages, on the timers, and on the keys; 0 for a share of the heap. */
+    /**
+     * The memory limit that applies separately to pending events and messages, to timers, and to idempotency keys. 0
+     * selects a share of the heap.
+     */
     public long maxEffectBytes;
 
     public Predicate<? super C> addsNoEffects = command -> false;
 
-    /** The number of replicas of a type; 0 for one on every host. */
+    /** The number of replicas for each group of a type, or 0 for a replica on every host. */
     public int replicas;
 
-    /** A host's zone, and the zone in which it wants the leaders; empty for none. */
+    /** The host's zone, or empty for none. The next field is the zone in which the host prefers leaders to run. */
     public String zone = "";
 
     public String leaderZone = "";
@@ -185,7 +215,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public Duration keepKeys = Duration.ofMinutes(10);
     public boolean keepKeysGiven;
 
-    /** Refuses commands before they enter the log. */
+    /** The application's check that may refuse a command before it is appended to the log. */
     public Consumer<? super C> commandCheck = command -> {};
 
     public @Nullable EntryFormatter<C> formatter;
@@ -204,7 +234,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         setMachine(machine);
     }
 
-    /** The settings of a group type, which has no machine yet. */
+    /** Creates the settings of a group type, which has no state machine yet. */
     @SuppressWarnings("NullAway") // The machine is set in each replica's copy.
     public Settings(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
@@ -216,7 +246,10 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         applied = value;
     }
 
-    /** Combines these settings of a group type with a replica's machine and with what its host decides for all groups. */
+    /**
+     * Returns the settings for one replica, by combining this group type's settings with the replica's state machine
+     * and the host-wide settings.
+     */
     public Settings<C, R, S> forReplica(S replicaMachine, Settings<?, ?, ?> host) {
         Settings<C, R, S> replica = copy();
         replica.setMachine(replicaMachine);
@@ -236,12 +269,15 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         return replica;
     }
 
-    /** The observer of this type, or else that of its host or client. */
+    /**
+     * Returns this group type's request observer if it has one, and otherwise {@code shared}, the observer of the host
+     * or client.
+     */
     public @Nullable RequestObserver requestObserverOr(@Nullable RequestObserver shared) {
         return requestObserver == null ? shared : requestObserver;
     }
 
-    /** A setting's name in error messages. */
+    /** Returns the name under which a setting appears in error messages. */
     public String name(String setting) {
         return names.apply(setting);
     }
@@ -253,38 +289,44 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         }
     }
 
-    /** This member's version. */
+    /** Returns this member's version. */
     public Version version() {
         return new Version(Version.LEVEL, isOnDisk(), applicationVersion);
     }
 
-    /** Tells whether these are the settings of a host's root group. */
+    /** Returns whether these are the settings of a host's root group. */
     public boolean isHost() {
         return kind.equals(Kinds.HOST);
     }
 
-    /** Tells whether the machine keeps its state in files. */
+    /** Returns whether the state machine keeps its state on disk. */
     public boolean isOnDisk() {
         return applied instanceof DiskStateMachine;
     }
 
-    /** Tells whether the machine's commands have effects. */
+    /** Returns whether the state machine's commands can have effects (events, timers and messages). */
     public boolean hasEffects() {
         return machine instanceof ActiveStateMachine;
     }
 
-    /** The machine, if only its leader proposes commands. */
+    /**
+     * Returns the state machine if it is a {@code DecidingStateMachine}, whose commands only the leader proposes, and
+     * null otherwise.
+     */
     public @Nullable DecidingStateMachine<C, R> deciding() {
         StateMachine<C, R> own = machine;
         return own instanceof DecidingStateMachine<C, R> deciding ? deciding : null;
     }
 
-    /** The most bytes of a command in the log. The framework's own commands are small, and must fit too. */
+    /**
+     * Returns the maximum size of a command in the log. It is at least 4 KiB, so that the framework's own small
+     * commands always fit.
+     */
     public int maxCommandBytes() {
         return Math.max(maxEntryBytes, 4_096);
     }
 
-    /** Validates the settings of effects against the machine. */
+    /** Checks that the settings for effects are consistent with the state machine. */
     public void checkEffects() {
         require(
                 effectsSince == 0 || hasEffects(),
@@ -308,7 +350,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 "must not be given with an ActiveStateMachine, which needs the native dialect");
     }
 
-    /** Runs the command check, and returns what the command needs. */
+    /** Runs the application's check on a command, and returns the command's requirements. */
     public Needs checkCommand(C command) {
         commandCheck.accept(command);
         return neededBy(command);
@@ -323,7 +365,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         return Needs.of(version, !addsNoEffects.test(command));
     }
 
-    /** A shallow copy. */
+    /** Returns a shallow copy of these settings. */
     @SuppressWarnings("unchecked") // A clone has its original's type.
     public Settings<C, R, S> copy() {
         try {
@@ -396,7 +438,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 "must be at least " + name("maxEntryBytes") + " " + maxEntryBytes + " plus 256");
     }
 
-    /** The configured addresses at which other members may listen. */
+    /** Returns the configured addresses at which other members may be listening. */
     public List<String> seedAddresses() {
         if (mode instanceof Mode.Join join) {
             return join.addresses();
@@ -409,12 +451,15 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 : ((Mode.Create) mode).companions();
     }
 
-    /** The address that other members use for this node, unless the system picks the port. */
+    /**
+     * Returns the address that other members use for this node. It is not the final address if the port is 0, which
+     * lets the system choose one.
+     */
     public String ownAddress() {
         return advertiseAddress == null ? raftAddress : advertiseAddress;
     }
 
-    /** The timeout for joining. */
+    /** Returns the timeout for joining a cluster. */
     public long startTimeoutNanos() {
         return requestTimeout.multipliedBy(START_TIMEOUTS).toNanos();
     }

@@ -5,19 +5,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A builder's calls of the settings that a store sets itself. The store does so once, after the application, so a setting that was
- * given twice has lost the application's value.
+ * Records the builder calls for settings that the store overrides. The store sets each of them once, after the
+ * application, so a setting that appears twice was also set by the application, to no effect.
  */
 public record StoreOverrides(List<String> calls) {
     public static final StoreOverrides NONE = new StoreOverrides(List.of());
 
-    /** Adds a call. */
+    /** Returns a copy that also records a call for the given setting. */
     public StoreOverrides with(String setting) {
         return new StoreOverrides(
                 Stream.concat(calls.stream(), Stream.of(setting)).toList());
     }
 
-    /** The warnings for a store's member or client. */
+    /** Returns a warning for each application setting that the store has overridden. */
     public List<String> warnings() {
         return calls.stream()
                 .distinct()

@@ -2,7 +2,7 @@ package dev.coracle.internal.settings;
 
 import dev.coracle.node.Clock;
 
-/** A member's clock, and the durations that follow from its settings. */
+/** A member's clock, together with its tick interval, election timeout and request timeout. */
 public record Timing(Clock clock, long tickNanos, long electionNanos, long requestNanos) {
     public static Timing of(Settings<?, ?, ?> settings, Clock clock) {
         long tickNanos = settings.tickInterval.toNanos();
@@ -13,7 +13,7 @@ public record Timing(Clock clock, long tickNanos, long electionNanos, long reque
         return clock.nanoTime();
     }
 
-    /** The deadline of a request that begins now. */
+    /** Returns the deadline for a request that starts now. */
     public long requestDeadlineNanos() {
         return nanoTime() + requestNanos;
     }

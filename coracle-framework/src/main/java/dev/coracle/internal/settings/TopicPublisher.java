@@ -3,5 +3,5 @@ package dev.coracle.internal.settings;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 
-/** A publisher with the topic whose codec decodes its events. */
+/** An event publisher, paired with the topic whose codec decodes its events. */
 public record TopicPublisher<T>(Topic<T> topic, Publisher<T> publisher) {}

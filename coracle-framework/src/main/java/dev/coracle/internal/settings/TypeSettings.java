@@ -12,13 +12,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a {@code GroupType}.
+ * The internal contents of a {@code GroupType}.
  *
- * @param parts creates the application's parts of a replica, from the group's name and the host's world
- * @param isService whether those include a service
- * @param template the codecs, checks, limits and kind; it has no machine
- * @param listeners each creates a listener from a group's name
- * @param ownApplier whether each replica has a thread for its machine
+ * @param parts creates the application's objects for a replica, given the group's name and the host's environment
+ * @param isService whether those objects include a service
+ * @param template the settings that all replicas share (codecs, checks, limits and kind), without a state machine
+ * @param listeners factories that each create a listener, given a group's name
+ * @param ownApplier whether each replica has a dedicated thread for its state machine
  */
 public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine<C, R>>(
         String name,
@@ -27,18 +27,24 @@ public record TypeSettings<C, R extends @Nullable Object, S extends StateMachine
         Settings<C, R, S> template,
         List<Function<String, ? extends RaftListener>> listeners,
         boolean ownApplier) {
-    /** A replica's machine, and the service that it belongs to with that service's check of commands. */
+    /**
+     * The application's objects for one replica: its state machine, the service that owns it, and that service's
+     * command check.
+     */
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
 
-    /** For a host's own client. Its commands may reach the leader without being decoded, so the declared type must speak here. */
-    @SuppressWarnings("unchecked") // The name of the type stands for its classes.
+    /**
+     * Returns a copy that uses the {@code addsNoEffects} predicate of the type that the host declared. A host's own
+     * client needs this, because its commands may reach the leader without being decoded and checked there.
+     */
+    @SuppressWarnings("unchecked") // Types with the same name are assumed to have the same command class.
     public TypeSettings<C, R, S> withAddsNoEffectsOf(TypeSettings<?, ?, ?> declared) {
         Settings<C, R, S> copy = template.copy();
         copy.addsNoEffects = (Predicate<? super C>) declared.template.addsNoEffects;
         return new TypeSettings<>(name, parts, isService, copy, listeners, ownApplier);
     }
 
-    /** Creates the machine and the listeners of a replica. Runs the application's code. */
+    /** Creates the settings for a new replica, including its state machine and listeners. Runs application code. */
     public Settings<C, R, S> newReplica(String group, Settings<?, ?, ?> host, World world) {
         Parts<C, S> created = parts.apply(group, world);
         Settings<C, R, S> replica = template.forReplica(created.machine(), host);

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** Finds the settings of a builder that have no effect. They only get a warning, since released programs start with them. */
+/**
+ * Finds builder settings that have no effect. They cause a warning rather than an error, because existing programs
+ * start with them.
+ */
 public final class UnusedSettings {
     private final Settings<?, ?, ?> host;
     private volatile boolean hasEffects;
@@ -17,7 +20,10 @@ public final class UnusedSettings {
         this.host = host;
     }
 
-    /** Notes what a replica uses of its host's settings, and returns it. A host's start creates one for each declaration. */
+    /**
+     * Records which of the host's settings a replica uses, and returns the replica's settings. At startup, a host
+     * creates one replica for each declaration.
+     */
     public Settings<?, ?, ?> note(Settings<?, ?, ?> replica) {
         if (replica.hasEffects()) {
             hasEffects = true;
@@ -31,7 +37,7 @@ public final class UnusedSettings {
         return replica;
     }
 
-    /** The warnings for a host that has started. */
+    /** Returns a warning for each setting of the host that has no effect. Valid once the host has started. */
     public List<String> ofHost() {
         List<String> found = new ArrayList<>(ofMember(host));
         if (!host.publishers.isEmpty() && !hasEffects) {
@@ -49,7 +55,7 @@ public final class UnusedSettings {
         return found;
     }
 
-    /** The warnings for a member. */
+    /** Returns a warning for each setting of a member that has no effect. */
     public static List<String> ofMember(Settings<?, ?, ?> member) {
         List<String> found = new ArrayList<>();
         if (member.id != 0 && member.mode instanceof Settings.Mode.Join) {

@@ -6,63 +6,78 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * What a member can read, or what a command needs of every member.
+ * A version, which describes either the formats that a member can read, or the formats that a command requires every
+ * member to read.
  *
- * <p>Release 86047c16 has no flag for the disk. It writes level 3 on disk as 4, and would take every higher number for a
- * machine on disk too. So there is no level 4, and this class has two encodings: a <em>statement</em>, which that release
- * may read at any time, and a <em>requirement</em>, which from level 5 on is stored only after that release is gone.
+ * <p>Release 86047c16 has no separate flag for disk-based state machines. It encodes "level 3, on disk" as 4, and would
+ * interpret every higher number as on disk too. Level 4 is therefore skipped, and this class has two encodings. A
+ * <em>statement</em> is a member's report of its own version, which that release may read at any time. A
+ * <em>requirement</em> is the cluster's minimum version, which from level 5 on is stored only after that release has
+ * left the cluster.
  *
- * @param level Coracle's level, which rises with each release that adds a format; never 4
- * @param onDisk whether the state machine is on disk, and thus reads checkpoints
- * @param application the application's version; 0 if it sets none
+ * @param level Coracle's format version, which increases with each release that adds a format; never 4
+ * @param onDisk whether the state machine is disk-based, and can therefore read checkpoints
+ * @param application the application's version, or 0 if it sets none
  */
 public record Version(int level, boolean onDisk, int application) {
     public static final Version NONE = new Version(0, 0);
 
-    /** The level of release 7b47f5f, which reports no status. */
+    /** The format level of release 7b47f5f, which does not report its status. */
     public static final int FIRST_LEVEL = 1;
 
-    /** The level of release 50d68251. */
+    /** The format level of release 50d68251. */
     public static final int SECOND_LEVEL = 2;
 
-    /** The first level whose members state their version, and thus the lowest that a cluster can require. */
+    /**
+     * The first format level whose members report their version, and therefore the lowest level that a cluster can
+     * require.
+     */
     public static final int STATED_LEVEL = 3;
 
-    /** The first level that is encoded with a flag for the disk. */
+    /** The first format level whose encoding has a separate flag for disk-based state machines. */
     public static final int FLAGGED_LEVEL = 5;
 
-    /** The level of this code. */
+    /** The format level of this release. */
     public static final int LEVEL = 9;
 
-    /** The number that stands for level 3 on disk where there is no flag. */
+    /** The number that means "level 3 with a disk-based state machine" in encodings that have no separate flag. */
     public static final int STATED_ON_DISK = 4;
 
-    /** What checkpoints need. */
+    /** The minimum version for checkpoints. */
     public static final Version CHECKPOINTS = new Version(STATED_LEVEL, true, 0);
 
-    /** What effects and keys need. */
+    /** The minimum version for effects and idempotency keys. */
     public static final Version EFFECTS = new Version(6, false, 0);
 
-    /** What hosts need to run groups on only some of them. */
+    /** The minimum version for running a group on only some of the hosts. */
     public static final Version PLACEMENT = new Version(7, false, 0);
 
-    /** What a group needs to record its effects in its log, by which a changed application is detected. */
+    /**
+     * The minimum version for recording digests of effects in a group's log, which are used to detect a changed
+     * application.
+     */
     public static final Version RECORDED_EFFECTS = new Version(8, false, 0);
 
     /** The version that normalizes the effects of each command before their digest, and that guards new formats of entities. */
     public static final Version NORMALIZED_EFFECTS = new Version(9, false, 0);
 
-    /** What hosts and their groups require from their first entry. It is part of their snapshots, so it never changes. */
+    /**
+     * Returns the version that hosts and their groups require from their first entry on. The value is stored in
+     * snapshots, so it must never change.
+     */
     public static Version ofHosts(boolean onDisk) {
         return new Version(FLAGGED_LEVEL, onDisk, 0);
     }
 
-    /** The version of a number without a flag. */
+    /** Creates a version from a level number in the encoding without a disk flag, in which 4 means level 3 on disk. */
     public Version(int number, int application) {
         this(number == STATED_ON_DISK ? STATED_LEVEL : number, number == STATED_ON_DISK, application);
     }
 
-    /** What a command needs, from its codec and the numbers that the application's functions return for it. */
+    /**
+     * Returns the minimum version for a command, derived from its codec and from the level and application version that
+     * the application declares for it.
+     */
     public static <C> Version needed(C command, Codec<C> codec, int level, int application) {
         Version needed = needed(level, application);
         return codec instanceof Codec.Leveled<C> leveled ? needed.max(needed(leveled.levelOf(command), 0)) : needed;
@@ -91,34 +106,42 @@ public record Version(int level, boolean onDisk, int application) {
         return onDisk && !other.onDisk;
     }
 
-    /** The lowest version that covers both. */
+    /** Returns the lowest version that satisfies both this version and {@code other}. */
     public Version max(Version other) {
         return new Version(
                 Math.max(level, other.level), onDisk || other.onDisk, Math.max(application, other.application));
     }
 
-    /** Whether a requirement of this version has the forms that release 86047c16 cannot read. */
+    /**
+     * Returns whether this version is encoded with a separate disk flag when it is required. Release 86047c16 cannot
+     * read that encoding.
+     */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
     }
 
-    /** The level as a requirement has it. */
+    /** Returns the level number as it is encoded in a version requirement. */
     public int number() {
         return onDisk && !isFlagged() ? STATED_ON_DISK : level;
     }
 
-    /** The level as the first part of a statement has it, which claims no more than level 3. */
+    /**
+     * Returns the level number for the first part of a member's version report, which never claims more than level 3.
+     */
     public int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
     }
 
-    /** Writes a requirement. */
+    /** Writes this version as a requirement, that is, as a cluster's minimum version. */
     public ByteWriter write(ByteWriter out) {
         out.int32(number()).int32(application);
         return isFlagged() ? out.int8(onDisk ? 1 : 0) : out;
     }
 
-    /** Reads a requirement, or the first part of a statement. An older member that relays a requirement drops its flag. */
+    /**
+     * Reads a version requirement, or the first part of a member's version report. The disk flag may be missing,
+     * because an older member drops it when relaying a requirement.
+     */
     public static Version read(ByteReader in) throws MalformedException {
         Version version = new Version(in.int32("level"), in.int32("application"));
         ByteReader.require(version.covers(NONE), "version", version + " must not be negative");
@@ -127,17 +150,23 @@ public record Version(int level, boolean onDisk, int application) {
                 : version;
     }
 
-    /** Writes the first part of a statement. */
+    /** Writes the first part of a member's version report, which release 86047c16 can read. */
     public ByteWriter writeStated(ByteWriter out) {
         return out.int32(statedNumber()).int32(application);
     }
 
-    /** Writes the second part of a statement, behind all that release 86047c16 reads. */
+    /**
+     * Writes the second part of a member's version report, which has the actual level. It must follow all fields that
+     * release 86047c16 reads.
+     */
     public ByteWriter writeLevel(ByteWriter out) {
         return out.int32(level).int8(onDisk ? 1 : 0);
     }
 
-    /** Completes the first part of a statement with the second, if the member has sent one. */
+    /**
+     * Reads the second part of a member's version report, and returns the complete version. Returns this version if the
+     * member sent only the first part.
+     */
     public Version readLevel(ByteReader in) throws MalformedException {
         if (!in.hasMore()) {
             return this;
@@ -147,7 +176,7 @@ public record Version(int level, boolean onDisk, int application) {
         return new Version(stated, in.int8("onDisk") != 0, application);
     }
 
-    /** Says what a member of this version has instead of a version that it does not cover. */
+    /** Describes, for an error message, the respect in which this version falls short of {@code needed}. */
     public String shortOf(Version needed) {
         if (needed.hasCheckpointsUnlike(this)) {
             return "its state machine on the heap";

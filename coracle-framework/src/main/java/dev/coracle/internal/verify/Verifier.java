@@ -34,11 +34,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one verification, from a member or a client: prepares each member, appends a mark at which they all pin their
- * state, and polls for the digests. The mark closes a session that cannot exist, so released leaders accept it and released
- * members apply it without effect.
+ * Verifies that all members have the same state. Running on a member or a client, it prepares each member, appends a
+ * marker entry at which they all pin their state, and polls for the digests. The marker entry closes a session that
+ * cannot exist, so leaders of older releases accept it and their members apply it without effect.
  *
- * <p>If pinning hangs, the mark would hang all members at once. So one member tries it first.
+ * <p>If pinning hangs, the marker entry would hang all members simultaneously. One member therefore tries pinning
+ * first.
  */
 public final class Verifier {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -48,14 +49,19 @@ public final class Verifier {
     private final @Nullable LocalDigest local;
     private final long clusterId;
     private final long deadlineNanos;
-    /** How long a member may be silent or behind the mark, and the mark may take. Leaves time for the later steps. */
+    /**
+     * The timeout for committing the marker entry, and for a member that is unresponsive or has not reached that entry.
+     * It leaves time for the later steps.
+     */
     private final long patienceNanos;
-    /** Only has to differ from those of other verifications. */
+    /** Identifies this verification. The value only needs to differ from those of other verifications. */
     private final long nonce;
 
     /**
-     * @param local the verifying member's own part; null on a client
-     * @param clusterId as for {@link Calls#send}
+     * Prepares a verification.
+     *
+     * @param local the verifying member's own digest service, or null on a client
+     * @param clusterId the ID of the cluster to call, as for {@link Calls#send}
      */
     public Verifier(
             PendingRequests requests, Caller caller, @Nullable LocalDigest local, long clusterId, long deadlineNanos) {
@@ -68,7 +74,10 @@ public final class Verifier {
         this.nonce = route.nanoTime();
     }
 
-    /** Fails only if the mark cannot be committed, or this side stops. */
+    /**
+     * Runs the verification. {@code reply} fails only if the marker entry cannot be committed, or if the local member
+     * or client stops. Other problems are reported in the result.
+     */
     public void run(List<Member> members, Reply<Verification> reply) {
         Consumer<Map<Long, DigestReply>> report = replies -> {
             if (route.hasStopped()) {
@@ -93,7 +102,10 @@ public final class Verifier {
                                 refuse, () -> tryPin(candidates, () -> compare(members, report, reply), refuse)));
     }
 
-    /** Lets one candidate pin its state. Passes over those that are down, stuck in other code, or of an older version. */
+    /**
+     * Asks one candidate to pin its state as a trial. Skips candidates that are down, stuck in other code, or running
+     * an older version.
+     */
     private void tryPin(List<Member> candidates, Runnable next, Consumer<String> onSilence) {
         if (candidates.isEmpty()) {
             next.run();
@@ -159,7 +171,10 @@ public final class Verifier {
         });
     }
 
-    /** Gives the members until {@code untilNanos} to finish the snapshots that they are writing. */
+    /**
+     * Tells each member to expect the marker entry, and waits until {@code untilNanos} for any snapshots in progress to
+     * finish.
+     */
     private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, DigestReply>> next) {
         askAll(members, member -> ask(member, true).exceptionally(Verifier::failure), prepared -> {
             if (prepared.containsValue(DigestReply.WRITING)
@@ -183,7 +198,11 @@ public final class Verifier {
                 .thenRun(() -> next.accept(replies));
     }
 
-    /** @param sinceNanos when the mark was committed, or the member was last seen writing */
+    /**
+     * Completes {@code result} with a member's final response, or polls the member again.
+     *
+     * @param sinceNanos the time at which the marker entry was committed, or the member was last seen writing
+     */
     private void onReply(Member member, DigestReply reply, long sinceNanos, CompletableFuture<DigestReply> result) {
         switch (reply.stage()) {
             case DONE, FAILED -> result.complete(reply);
@@ -202,7 +221,7 @@ public final class Verifier {
         }
     }
 
-    /** Asks again after a pause, or gives up with {@code otherwise}. */
+    /** Polls a member again after a delay, or completes {@code result} with {@code otherwise} if the time is up. */
     private void poll(Member member, DigestReply otherwise, long sinceNanos, CompletableFuture<DigestReply> result) {
         if (route.hasStopped() || leftNanos() <= 2 * POLL_NANOS || route.nanoTime() - sinceNanos > patienceNanos) {
             result.complete(otherwise);
