@@ -1,5 +1,5 @@
-/** Locks, elections, maps and counters on one replicated key-value store. */
-@SuppressWarnings("module") // The friends are built later, so the compiler cannot find them.
+/** Distributed locks, leader elections, maps and counters, built on a replicated key-value store. */
+@SuppressWarnings("module") // The targets of the qualified exports are built later, so the compiler cannot find them.
 module dev.coracle.store {
     requires transitive dev.coracle;
     requires org.pcollections;

@@ -123,7 +123,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * and its old ID remains in the membership until it is removed, unless the member left before stopping. With
      * {@link #members} it is refused as long as the others know its old identity, and must join instead.
      *
-     * <p>The log is limited to four times {@link #snapshotBytes} and 256 MiB. At three quarters of the limit, requests
+     * <p>The log is limited to four times {@link #snapshotBytes} plus 256 MiB. At three quarters of the limit, requests
      * fail with {@link RaftException.Kind#NO_SPACE}. The two latest snapshots are kept in addition to the log.
      */
     public RaftBuilder<C, R, S> inMemory() {

@@ -4,40 +4,41 @@ import com.google.protobuf.ByteString;
 import java.util.Objects;
 
 /**
- * A condition of a transaction. Every key of the span must meet it. If the span has no key, all its numbers count as 0, and
- * every comparison of values fails.
+ * A condition of a transaction, which compares one attribute of the keys in a span with a given value. Every key in the
+ * span must satisfy the condition. If the span contains no keys, all numeric attributes count as 0, and every
+ * comparison of values is false.
  *
- * @param number what the target is compared with, unless that is the value
- * @param value what the value is compared with
+ * @param number the operand for every target except {@link Target#VALUE}
+ * @param value the operand for {@link Target#VALUE}
  */
 public record Compare(Span span, Target target, Relation relation, long number, ByteString value) {
-    /** The part of a {@link KeyValue} that is compared. */
+    /** The attribute of a {@link KeyValue} that a condition compares. */
     public enum Target {
-        /** {@link KeyValue#version}. */
+        /** Compares the key's {@link KeyValue#version}. */
         VERSION,
-        /** {@link KeyValue#createRevision}. */
+        /** Compares the key's {@link KeyValue#createRevision}. */
         CREATE_REVISION,
-        /** {@link KeyValue#modRevision}. */
+        /** Compares the key's {@link KeyValue#modRevision}. */
         MOD_REVISION,
-        /** {@link KeyValue#value}, in unsigned byte order. */
+        /** Compares the key's {@link KeyValue#value} in unsigned lexicographic byte order. */
         VALUE,
-        /** {@link KeyValue#lease}. */
+        /** Compares the ID of the key's {@link KeyValue#lease}. */
         LEASE
     }
 
-    /** How the stored part must relate to the given one. */
+    /** The comparison operator of a condition, with the stored attribute on the left and the operand on the right. */
     public enum Relation {
-        /** It is the same. */
+        /** The stored attribute must be equal to the operand. */
         EQUAL,
-        /** It is greater. */
+        /** The stored attribute must be greater than the operand. */
         GREATER,
-        /** It is less. */
+        /** The stored attribute must be less than the operand. */
         LESS,
-        /** It differs. */
+        /** The stored attribute must not be equal to the operand. */
         NOT_EQUAL
     }
 
-    /** Refuses null. */
+    /** Creates a condition. No argument may be null. */
     public Compare {
         Objects.requireNonNull(span, "span");
         Objects.requireNonNull(target, "target");
@@ -45,22 +46,25 @@ public record Compare(Span span, Target target, Relation relation, long number, 
         Objects.requireNonNull(value, "value");
     }
 
-    /** The span has no key. */
+    /** Returns a condition that is true if the span contains no keys. */
     public static Compare absent(Span span) {
         return createRevision(span, 0);
     }
 
-    /** The key was created in this revision. */
+    /** Returns a condition that is true if the key was created at the given revision. */
     public static Compare createRevision(Span span, long revision) {
         return new Compare(span, Target.CREATE_REVISION, Relation.EQUAL, revision, ByteString.EMPTY);
     }
 
-    /** The key was last changed in this revision; with 0, it is absent. */
+    /**
+     * Returns a condition that is true if the key was last modified at the given revision. With revision 0, it is true
+     * if the key does not exist.
+     */
     public static Compare modRevision(Span span, long revision) {
         return new Compare(span, Target.MOD_REVISION, Relation.EQUAL, revision, ByteString.EMPTY);
     }
 
-    /** The key has this value. */
+    /** Returns a condition that is true if the key has the given value. */
     public static Compare value(Span span, ByteString value) {
         return new Compare(span, Target.VALUE, Relation.EQUAL, 0, value);
     }

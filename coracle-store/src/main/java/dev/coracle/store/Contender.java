@@ -5,17 +5,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A holder of a lock, or a waiter. Its texts come from other processes and may have any characters, so escape them for display.
+ * A process that holds a lock or is waiting for it. The strings come from other processes and may contain any
+ * characters, so escape them for display.
  *
- * @param token a holder's {@link Hold#token}; for a waiter, the revision in which it has queued
- * @param lease the lease of its key; 0 for a key that somebody has put there without one
- * @param process its {@link Store.Builder#processName}, or the host of ShedLock's holder; null if it has not said who it is
- * @param since when a holder got the lock, by its own clock. It reports that about a second later, so this is null for a
- *     younger hold of another process. It is also null for waiters, for holders of {@link Origin#UNKNOWN}, and while the store is
- *     full. For ShedLock it is estimated from the lease, may be too late after members have restarted, and is null once the
- *     lock was extended or its task has ended.
- * @param reader whether it is a reader of a read-write lock
- * @param value the first 200 characters of the value of an election's leader; otherwise empty
+ * @param token a holder's fencing {@link Hold#token}, or the revision at which a waiter joined the queue
+ * @param lease the ID of the lease on the contender's key, or 0 if the key was written without a lease
+ * @param process the {@link Store.Builder#processName}, or the host name of a ShedLock holder; null if the process has
+ *     not identified itself
+ * @param since when a holder acquired the lock, by its own clock. Another process reports this about a second after
+ *     acquiring, and the value is null until then. It is also null for waiters, for holders of {@link Origin#UNKNOWN},
+ *     and while the store is full. For ShedLock, it is estimated from the lease, may be too late after members have
+ *     restarted, and is null once the lock was extended or its task has ended
+ * @param reader whether the contender holds or wants the read lock of a read-write lock
+ * @param value for the leader of an election, the first 200 characters of its value; otherwise empty
  */
 public record Contender(
         long token,
@@ -25,17 +27,23 @@ public record Contender(
         @Nullable Instant since,
         boolean reader,
         String value) {
-    /** What has made the key. */
+    /** The kind of client that holds or waits for a lock. */
     public enum Origin {
-        /** A {@link Store} that has said who it is, and notices when its key is gone. */
+        /** A {@link Store} that has published its process name, and that notices when its lock's key is deleted. */
         NAMED,
-        /** A task of ShedLock. */
+        /** A scheduled task that locks through ShedLock. */
         SHEDLOCK,
-        /** One of etcd's clients, an earlier version of Coracle, or a process that found no room for its name. */
+        /**
+         * An unidentified client: an etcd client, an earlier version of Coracle, or a process that could not publish
+         * its name because the store was full.
+         */
         UNKNOWN
     }
 
-    /** What an operator must know who frees this holder's lock; empty if the holder notices that by itself. */
+    /**
+     * Returns a warning for an operator who is about to force-release this holder's lock, or an empty optional if the
+     * holder will notice the loss automatically.
+     */
     public Optional<String> warning() {
         return switch (origin) {
             case NAMED -> Optional.empty();

@@ -6,61 +6,92 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A {@link FencedLock} whose holder publishes a value, such as its address. It is independent of which member leads the
- * cluster.
+ * A leader election among the application's processes. It works like a {@link FencedLock} whose holder publishes a
+ * value, such as its address. The elected process is unrelated to the Raft leader of the cluster.
  */
 public interface Election {
-    /** Work that one process does at a time. */
+    /** Work that only the elected leader runs; see {@link Election#runWhileLeader}. */
     @FunctionalInterface
     interface Task {
-        /** Does the work, and ends soon after an interrupt. */
+        /**
+         * Runs the leader's work. The thread is interrupted if leadership is lost, and this method should then end
+         * promptly.
+         *
+         * @param hold the leadership, which provides the fencing token
+         */
         void run(Hold hold) throws InterruptedException;
     }
 
-    /** Waits until this process leads. Closing the hold resigns. */
+    /**
+     * Blocks until this process is elected leader.
+     *
+     * @param value the value to publish while this process is the leader
+     * @return the leadership; close it to resign
+     */
     Hold campaign(String value) throws InterruptedException;
 
-    /** Waits up to a time, like {@link FencedLock#tryAcquire}. */
+    /**
+     * Blocks until this process is elected leader or the timeout expires. The timeout works as in
+     * {@link FencedLock#tryAcquire}.
+     *
+     * @param value the value to publish while this process is the leader
+     * @return the leadership, or an empty optional if the timeout expired
+     */
     Optional<Hold> tryCampaign(String value, Duration timeout) throws InterruptedException;
 
     /**
-     * Like {@link #campaign}, with a future like that of {@link FencedLock#acquireAsync}.
+     * Campaigns for leadership without blocking. Cancel the future to withdraw, as described for
+     * {@link FencedLock#acquireAsync}.
      *
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @return a future that completes with the leadership when this process is elected
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default CompletableFuture<Hold> campaignAsync(String value) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement campaignAsync");
     }
 
     /**
-     * Like {@link #tryCampaign}, with a future like that of {@link FencedLock#acquireAsync}.
+     * Campaigns for leadership without blocking, for up to the given timeout. Cancel the future to withdraw, as
+     * described for {@link FencedLock#acquireAsync}.
      *
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @return a future that completes with the leadership, or with an empty optional if the timeout expired
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default CompletableFuture<Optional<Hold>> tryCampaignAsync(String value, Duration timeout) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement tryCampaignAsync");
     }
 
     /**
-     * Waits until this process leads, and runs a task on the calling thread. If leadership is lost, the thread is interrupted,
-     * and campaigns again when the task has ended. If the task ends while it leads, this resigns and returns, or throws what
-     * the task threw.
+     * Blocks until this process is elected leader, and then runs the task on the calling thread. If leadership is lost,
+     * the thread is interrupted, and this method campaigns again after the task has ended. If the task ends while this
+     * process is still the leader, this method resigns and then returns, or rethrows the task's exception.
      *
-     * <p>The application's own interrupt ends this call. After a loss, that is recognized only as a second interrupt: the task
-     * throws {@link InterruptedException} and the thread's flag is set as well. So a task should let the exception pass, and
-     * not set the flag itself. Two interrupts that the task has not taken count as one, and the call then campaigns again.
-     * Closing the store ends it for certain.
+     * <p>To stop this method, interrupt its thread. After a loss of leadership, the application's interrupt is
+     * recognized only as a second interrupt: the task throws {@link InterruptedException} while the thread's interrupt
+     * flag is also set. A task should therefore propagate the exception without setting the flag again. Two interrupts
+     * that the task has not yet consumed count as one, and this method then campaigns again. Closing the store always
+     * stops it.
+     *
+     * @param value the value to publish while this process is the leader
      */
     void runWhileLeader(String value, Task task) throws InterruptedException;
 
-    /** The same with an empty value. */
+    /**
+     * Runs the task whenever this process is the leader, like {@link #runWhileLeader(String, Task)}, and publishes an
+     * empty value.
+     */
     default void runWhileLeader(Task task) throws InterruptedException {
         runWhileLeader("", task);
     }
 
-    /** The value of the leader, if there is one. */
+    /** Returns the value that the current leader has published, or an empty optional if there is no leader. */
     Optional<String> leader();
 
-    /** Tells a listener the value of the present leader, and then of each new one; empty while there is none. */
+    /**
+     * Registers a listener that receives the value of the current leader, and then of each new leader. It receives an
+     * empty optional while there is no leader.
+     *
+     * @return the subscription; close it to stop listening
+     */
     Watch watch(Consumer<Optional<String>> listener);
 }

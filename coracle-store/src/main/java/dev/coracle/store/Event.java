@@ -3,23 +3,25 @@ package dev.coracle.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of one key.
+ * A change to one key, as reported by a watch.
  *
- * @param entry the key afterwards. For a deletion it has only the key and, as its mod revision, the revision of the event.
- * @param previous the key before; null if there was none, if it was not asked for, or if the history no longer has it
+ * @param entry the key's entry after the change. For a deletion, only the key and the mod revision are set, and the
+ *     latter is the revision of the deletion
+ * @param previous the key's entry before the change; null if there was none, it was not requested, or it has been
+ *     compacted
  */
 public record Event(KeyValue entry, @Nullable KeyValue previous) {
-    /** Whether the key was deleted. */
+    /** Returns true if this event deleted the key, and false if it set the key. */
     public boolean isDeletion() {
         return entry.version() == 0;
     }
 
-    /** The revision that made the change. */
+    /** Returns the store revision at which the change was made. */
     public long revision() {
         return entry.modRevision();
     }
 
-    /** The same event without the previous entry. */
+    /** Returns this event with its previous entry set to null. */
     public Event withoutPrevious() {
         return previous == null ? this : new Event(entry, null);
     }

@@ -7,49 +7,64 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 
 /**
- * A lock that one holder in the cluster has at a time, unless it is the read lock of a {@link FencedReadWriteLock}.
- * Waiters are served in the order of their arrival, and a process that dies loses its locks when its lease ends.
- * While the cluster is unavailable, waiters keep trying.
+ * A distributed lock with fencing tokens. It has one holder at a time, unless it is the read lock of a
+ * {@link FencedReadWriteLock}. Waiters are served in FIFO order, and keep retrying while the cluster is unavailable. If
+ * a process crashes, its locks are released when its lease expires.
  *
- * <p>{@link #acquire} gives a {@link Hold} that belongs to no thread, and is not reentrant. The methods of {@link Lock} tie a
- * hold to the calling thread, and are reentrant. With a lost hold, {@link #unlock} and a reentrant {@link #lock} throw {@link
- * HoldLostException}. There are no conditions.
+ * <p>{@link #acquire} returns a {@link Hold}, which is not tied to a thread and is not reentrant. The methods inherited
+ * from {@link Lock} tie the lock to the calling thread, and are reentrant. If the lock has been lost, {@link #unlock}
+ * and a reentrant {@link #lock} throw {@link HoldLostException}. Conditions are not supported.
  *
- * <p>All methods that wait throw {@link StoreException} if the store is full, and {@link RaftException} if it is closed.
+ * <p>All blocking methods throw {@link StoreException} if the store is full, and {@link RaftException} if the store is
+ * closed.
  */
 public interface FencedLock extends Lock {
-    /** Waits until the lock is acquired. */
+    /**
+     * Blocks until this lock is acquired.
+     *
+     * @return the hold, which provides the fencing token; close it to release the lock
+     */
     Hold acquire() throws InterruptedException;
 
     /**
-     * Waits up to a time; empty if others had the lock or the cluster did not answer. However short the time is, the cluster
-     * gets up to two seconds for its first answer, and the request timeout for each step until it has answered one attempt of this process.
+     * Blocks until this lock is acquired or the timeout expires. Even with a shorter timeout, this method waits up to
+     * two seconds for the cluster's first response. Until the cluster has responded to one of this process's attempts,
+     * each step may take the whole request timeout.
+     *
+     * @return the hold, or an empty optional if the lock was held by others or the cluster did not respond in time
      */
     Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException;
 
     /**
-     * Like {@link #acquire}, but no thread waits. The future's callbacks may block, like those of {@link Keys}. It fails when the
-     * store is closed. Calls that are under way at the same time arrive in any order.
+     * Acquires this lock without blocking. Concurrent calls may join the queue in any order. The future fails if the
+     * store is closed, and its callbacks may block, as described for {@link Keys}.
      *
-     * <p>To give up, cancel or complete the future, for example with {@code orTimeout}. If that succeeds, the waiter leaves the
-     * queue, and a lock that was granted at the same moment is released. If the future already has its hold, the caller must
-     * close that. Neither a {@code get} that times out nor the end of a future that is derived from this one gives up.
+     * <p>To stop waiting, cancel or complete the future, for example with {@code orTimeout}. If that succeeds, the
+     * waiter leaves the queue, and a lock that was granted concurrently is released. If the future has already
+     * completed with a hold, the caller must close the hold. A {@code get} that times out does not stop the wait, and
+     * neither does canceling a dependent future.
      *
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @return a future that completes with the hold when the lock is acquired
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default CompletableFuture<Hold> acquireAsync() {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement acquireAsync");
     }
 
     /**
-     * Like {@link #tryAcquire}, with a future like that of {@link #acquireAsync}.
+     * Acquires this lock without blocking, waiting for up to the given timeout. The future can be canceled as described
+     * for {@link #acquireAsync}.
      *
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @return a future that completes with the hold, or with an empty optional if the timeout expired
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default CompletableFuture<Optional<Hold>> tryAcquireAsync(Duration timeout) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement tryAcquireAsync");
     }
 
-    /** The hold that the calling thread has taken with a method of {@link Lock}, for its token. */
+    /**
+     * Returns the hold that the calling thread acquired through a {@link Lock} method such as {@link #lock}, or an
+     * empty optional if there is none. Use it to get the fencing token.
+     */
     Optional<Hold> currentHold();
 }

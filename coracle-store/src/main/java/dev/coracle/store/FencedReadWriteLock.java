@@ -4,23 +4,24 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 
 /**
- * A lock that any number of readers in the cluster have at a time, or one writer. They are served in the order of their arrival,
- * so a reader waits behind a writer that waits, and nobody starves.
+ * A distributed read-write lock with fencing tokens, which is held by either any number of readers or one writer.
+ * Requests are served in FIFO order, so a new reader queues behind a waiting writer, and neither can starve.
  *
- * <p>A writer's token is greater than that of every earlier hold, and less than that of every later one. <b>The tokens of
- * concurrent readers do not fence each other</b>: a resource should refuse a read only if it has seen a writer's higher token.
+ * <p>A writer's token is greater than that of every earlier hold, and less than that of every later hold. <b>The tokens
+ * of concurrent readers do not fence each other</b>: a resource should reject a read only if it has seen a higher token
+ * from a writer.
  *
- * <p>Through the methods of {@link Lock}, both locks are reentrant. A thread that has the write lock gets the read lock at once,
- * with the same hold, which keeps all others out until the thread has unlocked both. A thread that has only the read lock would
- * wait for itself if it asked for the write lock, and gets an {@link IllegalMonitorStateException} instead. Holds from {@link
- * FencedLock#acquire} belong to no thread, and each queues by itself.
+ * <p>Both locks are reentrant when used through the {@link Lock} methods. A thread that holds the write lock gets the
+ * read lock immediately, and keeps exclusive access until it has unlocked both. A thread that holds only the read lock
+ * cannot upgrade, and gets an {@link IllegalMonitorStateException} instead of a deadlock. Holds from
+ * {@link FencedLock#acquire} are not tied to a thread, and each one queues separately.
  */
 public interface FencedReadWriteLock extends ReadWriteLock {
-    /** The lock that readers share. */
+    /** Returns the shared lock for readers. */
     @Override
     FencedLock readLock();
 
-    /** The lock that keeps readers and other writers out. */
+    /** Returns the exclusive lock for writers. */
     @Override
     FencedLock writeLock();
 }

@@ -6,29 +6,48 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A number of permits, each of which one holder in the cluster has at a time. Waiters are served in the order of their arrival.
- * A permit is a {@link Hold}: closing it gives the permit back, and a process that dies loses its permits when its lease ends.
+ * A distributed counting semaphore. Each permit is a {@link Hold}, and closing the hold releases the permit. Waiters
+ * are served in FIFO order, and keep retrying while the cluster is unavailable. If a process crashes, its permits are
+ * released when its lease expires.
  *
- * <p>Each hold has a greater token than all that were granted before it. But <b>the tokens of concurrent holders do not fence
- * each other</b>: a resource that refused lower tokens would refuse valid holders. {@link Hold#guard} fences each by itself.
+ * <p>Each hold has a greater token than all earlier holds, but <b>the tokens of concurrent holders do not fence each
+ * other</b>: a resource that rejected lower tokens would reject valid holders. Use {@link Hold#guard} to fence each
+ * holder individually.
  *
- * <p>All methods fail with a {@link StoreException} of the kind {@link StoreException.Kind#INVALID} while others hold or await
- * the semaphore with another number of permits. Those that wait also fail with one if the store is full, and with a {@link
- * RaftException} if it is closed. While the cluster is unavailable, they keep trying.
+ * <p>All methods fail with a {@link StoreException} of kind {@link StoreException.Kind#INVALID} while other processes
+ * use the semaphore with a different number of permits. The acquiring methods also fail with a {@code StoreException}
+ * if the store is full, and with a {@link RaftException} if the store is closed.
  */
 public interface FencedSemaphore {
-    /** Waits for a permit. */
+    /**
+     * Blocks until a permit is acquired.
+     *
+     * @return the permit; close it to release it
+     */
     Hold acquire() throws InterruptedException;
 
-    /** Waits up to a time, like {@link FencedLock#tryAcquire}. */
+    /**
+     * Blocks until a permit is acquired or the timeout expires. The timeout works as in {@link FencedLock#tryAcquire}.
+     *
+     * @return the permit, or an empty optional if the timeout expired
+     */
     Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException;
 
-    /** Waits without a thread, like {@link FencedLock#acquireAsync}. */
+    /**
+     * Acquires a permit without blocking. The future can be canceled as described for {@link FencedLock#acquireAsync}.
+     *
+     * @return a future that completes with the permit
+     */
     CompletableFuture<Hold> acquireAsync();
 
-    /** Waits without a thread up to a time, like {@link FencedLock#tryAcquireAsync}. */
+    /**
+     * Acquires a permit without blocking, waiting for up to the given timeout. The future can be canceled as described
+     * for {@link FencedLock#acquireAsync}.
+     *
+     * @return a future that completes with the permit, or with an empty optional if the timeout expired
+     */
     CompletableFuture<Optional<Hold>> tryAcquireAsync(Duration timeout);
 
-    /** How many permits have no holder, for monitoring. Blocks for up to the request timeout. */
+    /** Returns the number of permits that are currently free, for monitoring. Blocks for up to the request timeout. */
     int availablePermits();
 }

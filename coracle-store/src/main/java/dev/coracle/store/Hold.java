@@ -3,39 +3,54 @@ package dev.coracle.store;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The possession of a lock, or the leadership of an election. It lasts until it is closed, until the process has failed to
- * renew its lease for too long, or until it finds its key deleted, which a connected process does within half the lease's TTL.
- * Any thread may use it.
+ * An acquired lock, semaphore permit or election leadership. A hold lasts until it is closed or lost. It is lost if the
+ * process cannot renew its lease in time, or finds that the hold's key was deleted; a connected process notices a
+ * deletion within half the lease's TTL. Implementations are thread-safe.
  *
- * <p>Two holds of one lock are never valid at once, unless a clock jumps or stands still, or somebody deletes the key, revokes
- * the lease, restores a backup or recovers a cluster that has lost its majority. But a thread can pause right after {@link #isValid}. <b>Only the token protects a
- * resource.</b>
+ * <p>Two holds of an exclusive lock are never valid at the same time, unless a clock jumps or stops, the key is
+ * deleted, the lease is revoked, or the cluster is restored or recovered. However, a thread can be paused right after
+ * it has checked {@link #isValid}. <b>Only the fencing token reliably protects an external resource.</b>
  */
 public interface Hold extends AutoCloseable {
-    /** A number that is greater than that of every earlier hold. A resource should refuse tokens lower than it has seen. */
+    /**
+     * Returns the fencing token, which is greater than the token of every earlier hold. Pass it with each write to a
+     * protected resource, which should reject tokens lower than the highest that it has seen.
+     */
     long token();
 
-    /** Whether the hold is neither closed nor lost, by this process's clock. Once false, it stays false. Asks nobody. */
+    /**
+     * Returns true if this hold has been neither closed nor lost, judging by the local clock. Once false, the result
+     * stays false. This method sends no request.
+     */
     boolean isValid();
 
-    /** Completes when the hold is lost, and also when the store is closed before it. It never completes after {@link #close}. */
+    /**
+     * Returns a future that completes with this hold when it is lost, or when the store is closed while the hold is
+     * open. After {@link #close}, the future never completes.
+     */
     CompletableFuture<Hold> lost();
 
-    /** A condition that is true as long as the hold's key exists, and so never once a later hold does. It fences a transaction on the same store. */
+    /**
+     * Returns a transaction condition that is true only while this hold's key exists, and therefore never after the
+     * lock has passed to another holder. Use it to fence a transaction on the same store.
+     */
     Compare guard();
 
     /**
-     * Releases the hold. Waits for the cluster up to the request timeout, and goes on trying in the background after that. Only
-     * the first call has an effect.
+     * Releases this hold. Blocks for up to the request timeout, and then keeps retrying in the background. Later calls
+     * have no effect.
      *
-     * @throws HoldLostException if the hold was lost before, also if only the release finds its key deleted
+     * @throws HoldLostException if the hold had already been lost, even if that is discovered only during the release
      */
     @Override
     void close();
 
     /**
-     * Like {@link #close}, with a future. The hold is invalid at once. The future fails with {@link HoldLostException} if the hold
-     * was lost before. In other implementations than Coracle's, this by default runs {@code close} on the calling thread.
+     * Releases this hold without blocking, and invalidates it immediately. The default implementation, which Coracle's
+     * holds override, calls {@link #close} on the calling thread.
+     *
+     * @return a future that completes when {@code close} would return, or fails with {@link HoldLostException} if the
+     *     hold had already been lost
      */
     default CompletableFuture<Void> closeAsync() {
         return CompletableFuture.completedFuture(this).thenRun(this::close);

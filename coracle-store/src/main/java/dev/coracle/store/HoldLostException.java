@@ -1,10 +1,13 @@
 package dev.coracle.store;
 
-/** A lock or an election was lost while this process held it, so another process may have had it meanwhile. */
+/**
+ * Thrown if a lock, permit or election leadership was lost while this process held it. Another process may have
+ * acquired it in the meantime.
+ */
 public final class HoldLostException extends IllegalMonitorStateException {
     private static final long serialVersionUID = 1L;
 
-    /** A loss, for example in a test double. */
+    /** Creates an exception with the given detail message, for example in a test double. */
     public HoldLostException(String message) {
         super(message);
     }

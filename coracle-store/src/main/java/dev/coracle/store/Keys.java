@@ -7,56 +7,93 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The keys and leases below all structures, with etcd's data model. Every request that changes keys raises the store's revision
- * by one. All requests are linearizable, and a change is made once however often it must be sent. Requests that are pending at
- * the same time take effect in any order.
+ * The store's low-level key-value and lease API, which follows etcd's data model. Locks, maps and counters are built on
+ * it. Every request that changes keys increments the store's revision. All requests are linearizable, and a change is
+ * applied only once, even if it is retried internally. Concurrent requests take effect in any order.
  *
- * <p>Futures end within the request timeout. They fail with a {@link StoreException} if the store refuses, and with a {@link
- * RaftException} if the cluster fails. Their callbacks run on Coracle's pool, and may block. That delays other callbacks and the
- * futures derived from them, but neither the store nor {@code get}, {@code join} and {@code isDone} of these futures.
+ * <p>Futures complete within the request timeout. They fail with a {@link StoreException} if the store rejects the
+ * request, and with a {@link RaftException} if the cluster is unavailable.
+ *
+ * <p>Callbacks run on Coracle's thread pool, and may block. A blocked callback can delay other callbacks and dependent
+ * futures, but not the store, or {@code get}, {@code join} and {@code isDone} on the returned futures.
  */
 public interface Keys {
     /**
-     * Reads keys. A result in ascending order of keys is fetched in pages at one revision, each within the request timeout.
-     * Any other result may have up to 8 MiB.
+     * Reads a key or a range of keys. A result in ascending key order is fetched in pages at a single revision, each
+     * with its own request timeout. A result in any other order is limited to 8 MiB.
+     *
+     * @return a future that completes with the matching entries
      */
     CompletableFuture<Result.Get> get(Op.Get get);
 
-    /** Sets a key. */
+    /**
+     * Sets the value of a key.
+     *
+     * @return a future that completes with the new revision, and the previous entry if it was requested
+     */
     CompletableFuture<Result.Put> put(Op.Put put);
 
-    /** Deletes keys. */
+    /**
+     * Deletes a key or a range of keys.
+     *
+     * @return a future that completes with the revision and the number of deleted keys
+     */
     CompletableFuture<Result.Delete> delete(Op.Delete delete);
 
-    /** Runs a transaction. Its results may have up to 8 MiB. One that cannot write takes no entry in the log. */
+    /**
+     * Runs a transaction atomically. Its results are limited to 8 MiB. A read-only transaction is not written to the
+     * Raft log.
+     *
+     * @return a future that completes with whether the conditions held, and the results of the operations that ran
+     */
     CompletableFuture<Result.Txn> txn(Op.Txn txn);
 
-    /** Drops the history before a revision, and gives the present revision. The store also does so by itself. */
+    /**
+     * Discards the history before the given revision. The store also compacts its history automatically.
+     *
+     * @return a future that completes with the store's current revision
+     */
     CompletableFuture<Long> compact(long revision);
 
     /**
-     * Creates a lease, which ends unless it is renewed.
+     * Creates a lease that expires after the given time to live, unless it is renewed.
      *
-     * @throws IllegalArgumentException if the time is not positive, or longer than 9,000,000,000 seconds
+     * @return a future that completes with the new lease
+     * @throws IllegalArgumentException if the TTL is not positive, or is longer than 9,000,000,000 seconds
      */
     CompletableFuture<Lease> grant(Duration ttl);
 
-    /** Gives a lease its whole TTL again, counted from a moment after this call. */
+    /**
+     * Renews a lease, so that it lasts for at least its full TTL from the time of this call.
+     *
+     * @return a future that completes with the renewed lease
+     */
     CompletableFuture<Lease> renew(long lease);
 
-    /** Ends a lease, and gives the revision afterwards. */
+    /**
+     * Revokes a lease, which deletes all keys attached to it.
+     *
+     * @return a future that completes with the store's revision after the revocation
+     */
     CompletableFuture<Long> revoke(long lease);
 
-    /** A lease with its keys. */
+    /**
+     * Looks up a lease by its ID.
+     *
+     * @return a future that completes with the lease, including its attached keys
+     */
     CompletableFuture<Lease> lease(long lease);
 
     /**
-     * Tells a listener the events of a span, in order, once and without gaps. Each call has the events of one revision, without
-     * previous entries. The watch ends with {@link StoreException.Kind#COMPACTED} if it falls behind the history, or if the
-     * cluster was restored.
+     * Watches a span of keys for changes. The listener receives every event exactly once and in order. Each call
+     * delivers the events of one revision, without previous entries. The watch fails with
+     * {@link StoreException.Kind#COMPACTED} if the events that it needs have been compacted, or if the cluster was
+     * restored.
      *
-     * @param fromRevision the first revision to report, greater than 0; usually one more than that of a read
-     * @throws IllegalArgumentException if the span is empty, or the revision is not positive
+     * @param fromRevision the first revision to report, greater than 0; usually the revision of a preceding read plus
+     *     one
+     * @return the subscription; close it to stop watching
+     * @throws IllegalArgumentException if the span is empty or the revision is not positive
      */
     Watch watch(Span span, long fromRevision, Consumer<List<Event>> listener);
 }

@@ -5,14 +5,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A lease, as of one moment. When it ends, its keys are deleted in one revision.
+ * A point-in-time view of a lease. When a lease expires or is revoked, its keys are deleted atomically.
  *
- * @param ttl how long it lasts after its grant or a renewal
- * @param remaining about how long it still lasts; count from your last renewal to be sure
- * @param keys the keys that are attached to it, if they were asked for
+ * @param ttl the time to live, which starts again at each renewal
+ * @param remaining the approximate time until expiry; for a safe bound, measure from the start of your last renewal
+ *     instead
+ * @param keys the keys attached to the lease, if they were requested
  */
 public record Lease(long id, Duration ttl, Duration remaining, List<ByteString> keys) {
-    /** Copies the list. */
+    /** Creates a lease view with an unmodifiable copy of the keys. */
     public Lease {
         keys = List.copyOf(keys);
     }

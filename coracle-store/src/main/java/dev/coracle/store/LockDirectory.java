@@ -7,57 +7,63 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows who holds and who waits for the locks, elections and semaphores of all processes, and frees them. Only those that have a
- * holder or a waiter exist. Each is read at one moment, and different ones at different moments. The futures behave like those
- * of {@link Keys}.
+ * Lists the holders and waiters of the locks, elections and semaphores of all processes, and lets an operator
+ * force-release them. A lock is listed only while it has a holder or waiter. Each lock is read atomically, but
+ * different locks may be read at different times. The futures behave like those of {@link Keys}.
  */
 public interface LockDirectory {
     /**
-     * A part of the list of locks.
+     * One page of a listing of locks.
      *
-     * @param next the cursor for the rest; null if there is none
+     * @param next the cursor for the next page, or null if this is the last page
      */
     record Page(List<LockState> locks, @Nullable String next) {
-        /** Copies the list. */
+        /** Creates a page with an unmodifiable copy of the list. */
         public Page {
             locks = List.copyOf(locks);
         }
     }
 
     /**
-     * Lists locks in the order of their keys. One call looks at 50,000 keys at most, so in a store with many other keys a page may
-     * be short or empty although more follow. While {@code lockAt("a")} is listed, the keys of {@code lockAt("a/b")} count as
-     * its own, and only {@link #find} is certain to show them as a lock.
+     * Lists locks in key order. One call scans at most 50,000 keys, so in a store with many other keys, a page may be
+     * short or empty even though more locks follow. While {@code lockAt("a")} is in use, the keys of
+     * {@code lockAt("a/b")} are listed as part of it; use {@link #find} to see such a nested lock.
      *
-     * @param namePrefix what the names begin with; empty for all
-     * @param cursor empty for the first page, and then the {@link Page#next} of the one before
-     * @param limit the most locks to return, from 1 to 1,000
+     * @param namePrefix the prefix of the lock names to list, or an empty string for all
+     * @param cursor an empty string for the first page, or the previous page's {@link Page#next}
+     * @param limit the maximum number of locks to return, from 1 to 1,000
+     * @return a future that completes with one page of locks
      * @throws IllegalArgumentException if the cursor or the limit is invalid
      */
     CompletableFuture<Page> list(String namePrefix, String cursor, int limit);
 
     /**
-     * The locks of a name: none if it is free, and more than one if several structures have that name, such as a lock and a
-     * semaphore.
+     * Looks up the holders and waiters of the lock with the given name.
+     *
+     * @return a future that completes with an empty list if the lock is free, or with several entries if, for example,
+     *     a lock and a semaphore share the name
      */
     CompletableFuture<List<LockState>> find(String name);
 
     /**
-     * Takes a lock from the holder that has a token, and gives it to the next waiter at once. The holder keeps its other locks,
-     * and finds its hold lost within half its lease's TTL, unless it has a {@link Contender#warning}. <b>Until then two holds
-     * are valid, and only the token protects the resource.</b>
+     * Force-releases a lock from the holder with the given fencing token, so that the next waiter acquires it
+     * immediately. The holder keeps its other locks. It notices the loss within half its lease's TTL, unless it has a
+     * {@link Contender#warning}. <b>Until then, two holds are valid, and only the fencing token protects the
+     * resource.</b>
      *
-     * <p>If the members check the roles of certificates, this needs {@code coracle:administrator} or that of a member, and
-     * otherwise fails with a {@link RaftException} of the kind {@code REFUSED}. This process asks a member for its role, and then
-     * deletes the key as any client can. So the role guards against mistakes only.
+     * <p>If the members check certificate roles, this requires the administrator or member role, and otherwise fails
+     * with a {@link RaftException} of kind {@code REFUSED}. The check only guards against mistakes, because any client
+     * is allowed to delete the lock's key directly.
      *
-     * @return the former holder; empty if nobody holds the lock with this token, and nothing has changed
+     * @return a future that completes with the former holder, or with an empty optional if no holder has this token
      */
     CompletableFuture<Optional<Contender>> free(String name, long token);
 
     /**
-     * Ends a lease like {@link Keys#revoke}, with the role that {@link #free} needs. Its process loses all locks and other keys on
-     * that lease, and learns it at its next renewal.
+     * Revokes a lease like {@link Keys#revoke}, after the same role check as {@link #free}. The lease's process loses
+     * all locks and other keys attached to the lease, and notices that at its next renewal.
+     *
+     * @return a future that completes with the store's revision after the revocation
      */
     CompletableFuture<Long> revoke(long lease);
 }

@@ -3,27 +3,27 @@ package dev.coracle.store;
 import java.util.List;
 
 /**
- * Who holds a lock and who waits for it, as of one moment.
+ * A point-in-time view of a lock's holders and waiters.
  *
- * @param name as the application gave it. It may have any characters, so escape it for display.
- * @param holders the oldest first, up to 100
- * @param waiters in the order in which they will be served, up to 100
- * @param unlisted how many more hold or wait than the lists have
+ * @param name the name that the application gave the lock. It may contain any characters, so escape it for display
+ * @param holders up to 100 holders, oldest first
+ * @param waiters up to 100 waiters, in the order in which they will be served
+ * @param unlisted the number of further holders and waiters that the lists omit
  */
 public record LockState(String name, Kind kind, List<Contender> holders, List<Contender> waiters, long unlisted) {
-    /** The structure. Later versions may add constants. */
+    /** The kind of lock. Later versions may add constants. */
     public enum Kind {
-        /** A {@link FencedLock} or an {@link Election}, or the same of etcd's clients. */
+        /** A {@link FencedLock} or an {@link Election}, or a lock or election of an etcd client. */
         LOCK,
-        /** A read-write lock. */
+        /** A {@link FencedReadWriteLock}, which has either several readers or one writer. */
         READ_WRITE_LOCK,
-        /** A semaphore. */
+        /** A {@link FencedSemaphore}, which has up to one holder per permit. */
         SEMAPHORE,
-        /** A lock of ShedLock, which has no waiters. */
+        /** A lock taken through ShedLock, which never has waiters. */
         SHEDLOCK
     }
 
-    /** Copies the lists. */
+    /** Creates a lock view with unmodifiable copies of the lists. */
     public LockState {
         holders = List.copyOf(holders);
         waiters = List.copyOf(waiters);

@@ -7,45 +7,52 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 
-/** An operation on keys. {@link Keys} runs it, alone or as a part of a {@link Txn}, and gives its {@link Result}. */
+/**
+ * An operation on the store's keys. Run it with {@link Keys}, either alone or as part of a {@link Txn}, to get its
+ * {@link Result}.
+ */
 public sealed interface Op {
-    /** Reads the keys of a span, in ascending order. */
+    /** Returns an operation that reads the entries in a span, in ascending key order. */
     static Get get(Span span) {
         return new Get(span, 0, 0, Get.Sort.KEY, false, Get.Content.ENTRIES, Get.Bounds.NONE, Get.Bounds.NONE);
     }
 
-    /** Sets a key, without a lease. */
+    /** Returns an operation that sets a key to a value, without a lease. */
     static Put put(ByteString key, ByteString value) {
         return new Put(key, value, 0, 0, false, false, false);
     }
 
-    /** Sets a key to a text, both as UTF-8. */
+    /** Returns an operation that sets a key to a value, without a lease. Both strings are encoded as UTF-8. */
     static Put put(String key, String value) {
         return put(Names.utf8("key", key), Names.utf8("value", value));
     }
 
-    /** Deletes the keys of a span. */
+    /** Returns an operation that deletes all keys in a span. */
     static Delete delete(Span span) {
         return new Delete(span, false);
     }
 
-    /** Begins a transaction with its conditions. */
+    /**
+     * Returns a transaction with the given conditions and no operations. Add operations with {@link Txn#then} and
+     * {@link Txn#otherwise}.
+     */
     static Txn when(Compare... conditions) {
         return new Txn(List.of(conditions), List.of(), List.of());
     }
 
-    /** A transaction without conditions. */
+    /** Returns a transaction that runs the given operations atomically and unconditionally. */
     static Txn all(Op... operations) {
         return when().then(operations);
     }
 
     /**
-     * Reads keys. The span is counted, filtered by revisions, sorted and limited, in this order.
+     * An operation that reads the keys in a span. The keys are counted, filtered by revision, sorted and limited, in
+     * that order.
      *
-     * @param revision the revision to read, or 0 or less for the newest
-     * @param limit the most entries to return, or 0 or less for all
-     * @param created the create revisions that pass
-     * @param modified the mod revisions that pass
+     * @param revision the revision to read at, or 0 or less for the latest
+     * @param limit the maximum number of entries to return, or 0 or less for no limit
+     * @param created the range of create revisions to include
+     * @param modified the range of mod revisions to include
      */
     record Get(
             Span span,
@@ -57,42 +64,42 @@ public sealed interface Op {
             Bounds created,
             Bounds modified)
             implements Op {
-        /** What entries are sorted by. Ties ascend by key. */
+        /** The attribute by which a read sorts its entries. Ties are ordered by ascending key. */
         public enum Sort {
-            /** {@link KeyValue#key}. */
+            /** Sorts entries by {@link KeyValue#key}. */
             KEY,
-            /** {@link KeyValue#version}. */
+            /** Sorts entries by {@link KeyValue#version}. */
             VERSION,
-            /** {@link KeyValue#createRevision}. */
+            /** Sorts entries by {@link KeyValue#createRevision}. */
             CREATE_REVISION,
-            /** {@link KeyValue#modRevision}. */
+            /** Sorts entries by {@link KeyValue#modRevision}. */
             MOD_REVISION,
-            /** {@link KeyValue#value}. */
+            /** Sorts entries by {@link KeyValue#value}. */
             VALUE
         }
 
-        /** What is returned. */
+        /** Selects how much of each matching entry a read returns. */
         public enum Content {
-            /** Whole entries. */
+            /** Returns complete entries, with keys and values. */
             ENTRIES,
-            /** Entries with empty values. */
+            /** Returns entries with their keys and metadata, but with empty values. */
             KEYS,
-            /** Only the number of keys in the span. */
+            /** Returns no entries, only the number of keys in the span. */
             COUNT
         }
 
-        /** The revisions from {@code min} to {@code max}, where 0 is no bound. */
+        /** An inclusive range of revisions by which a read filters its entries. A bound of 0 means unbounded. */
         public record Bounds(long min, long max) {
-            /** All revisions. */
+            /** The unbounded range, which matches every revision. */
             public static final Bounds NONE = new Bounds(0, 0);
 
-            /** Whether a revision lies within. */
+            /** Returns true if the given revision is within this range. */
             public boolean contains(long revision) {
                 return revision >= min && (max == 0 || revision <= max);
             }
         }
 
-        /** Refuses null. */
+        /** Creates a read operation. No argument may be null. */
         public Get {
             Objects.requireNonNull(span, "span");
             Objects.requireNonNull(sort, "sort");
@@ -101,40 +108,46 @@ public sealed interface Op {
             Objects.requireNonNull(modified, "modified");
         }
 
-        /** The same for another span. */
+        /** Returns a copy of this read for a different span of keys. */
         public Get withSpan(Span value) {
             return new Get(value, revision, limit, sort, descending, content, created, modified);
         }
 
-        /** The same as of an earlier revision, which must not be compacted. */
+        /**
+         * Returns a copy of this read that sees the store as of the given revision, which must not have been compacted.
+         */
         public Get atRevision(long value) {
             return new Get(span, value, limit, sort, descending, content, created, modified);
         }
 
-        /** The same with a limit. */
+        /** Returns a copy of this read that returns at most the given number of entries. */
         public Get withLimit(long value) {
             return new Get(span, revision, value, sort, descending, content, created, modified);
         }
 
-        /** The same in another order. */
+        /**
+         * Returns a copy of this read that sorts by the given attribute, in descending order if {@code reversed} is
+         * true.
+         */
         public Get sortedBy(Sort target, boolean reversed) {
             return new Get(span, revision, limit, target, reversed, content, created, modified);
         }
 
-        /** The same with other content. */
+        /** Returns a copy of this read that returns complete entries, only keys, or only a count. */
         public Get withContent(Content value) {
             return new Get(span, revision, limit, sort, descending, value, created, modified);
         }
     }
 
     /**
-     * Sets a key's value and its lease.
+     * An operation that sets a key's value and lease.
      *
-     * @param lease the lease to attach the key to, or 0
-     * @param ttlMillis if not 0, the key gets a lease of its own for so long, which ends early when the key leaves it
-     * @param keepValue whether the value stays; the key must exist
-     * @param keepLease whether the lease stays; the key must exist
-     * @param returnsPrevious whether the result has the entry that was replaced
+     * @param lease the ID of the lease to attach the key to, or 0 for none
+     * @param ttlMillis if not 0, the key gets its own lease with this TTL, which ends early if the key is detached from
+     *     it
+     * @param keepValue whether to keep the current value, in which case the key must exist
+     * @param keepLease whether to keep the current lease, in which case the key must exist
+     * @param returnsPrevious whether the result includes the replaced entry
      */
     record Put(
             ByteString key,
@@ -145,71 +158,79 @@ public sealed interface Op {
             boolean keepLease,
             boolean returnsPrevious)
             implements Op {
-        /** Refuses null. */
+        /** Creates a put operation. The key and value must not be null. */
         public Put {
             Objects.requireNonNull(key, "key");
             Objects.requireNonNull(value, "value");
         }
 
-        /** The same for a key that is deleted when a lease ends. */
+        /**
+         * Returns a copy of this put that attaches the key to a lease, so that the key is deleted when the lease ends.
+         */
         public Put withLease(long id) {
             return new Put(key, value, id, ttlMillis, keepValue, keepLease, returnsPrevious);
         }
 
         /**
-         * The same for a key that is deleted after a time, and never earlier.
+         * Returns a copy of this put whose key expires after the given time to live, and never earlier.
          *
-         * @throws IllegalArgumentException if the time is not positive, or longer than 9,000,000,000 seconds
+         * @throws IllegalArgumentException if the TTL is not positive, or is longer than 9,000,000,000 seconds
          */
         public Put withTtl(Duration ttl) {
             return new Put(key, value, lease, Validation.ttlMillis("ttl", ttl), keepValue, keepLease, returnsPrevious);
         }
 
-        /** The same with the replaced entry in its result. */
+        /** Returns a copy of this put whose result includes the replaced entry. */
         public Put withPrevious() {
             return new Put(key, value, lease, ttlMillis, keepValue, keepLease, true);
         }
     }
 
     /**
-     * Deletes the keys of a span.
+     * An operation that deletes all keys in a span.
      *
-     * @param returnsPrevious whether the result has the deleted entries
+     * @param returnsPrevious whether the result includes the deleted entries
      */
     record Delete(Span span, boolean returnsPrevious) implements Op {
-        /** Refuses null. */
+        /** Creates a delete operation. The span must not be null. */
         public Delete {
             Objects.requireNonNull(span, "span");
         }
     }
 
-    /** Adds to a key whose value is a decimal {@code long}. An absent key counts as 0, and a lease stays. */
+    /**
+     * An operation that adds an amount to a key whose value is a {@code long} in decimal notation. A missing key counts
+     * as 0, and an existing key keeps its lease.
+     */
     record Add(ByteString key, long delta) implements Op {
-        /** Refuses null. */
+        /** Creates an add operation. The key must not be null. */
         public Add {
             Objects.requireNonNull(key, "key");
         }
     }
 
     /**
-     * Runs one of two lists of operations, in one revision. All conditions, nested ones too, see the state before the
-     * transaction, and operations see earlier ones. An error changes nothing. No list may be longer than 128, less the length
-     * of the lists around it, and no key may be put that another operation of the same run puts or deletes.
+     * A transaction that atomically runs the {@code success} operations if all conditions hold, and the {@code failure}
+     * operations otherwise. All changes share one revision, and an error rolls them all back. Conditions, including
+     * nested ones, see the state before the transaction, whereas each operation sees the effects of earlier operations.
+     *
+     * <p>Each list is limited to 128 elements, minus the lengths of the lists that enclose it. A transaction must not
+     * put a key that another of its executed operations puts or deletes.
      */
     record Txn(List<Compare> conditions, List<Op> success, List<Op> failure) implements Op {
-        /** Copies the lists. */
+        /** Creates a transaction with unmodifiable copies of the lists. */
         public Txn {
             conditions = List.copyOf(conditions);
             success = List.copyOf(success);
             failure = List.copyOf(failure);
         }
 
-        /** The same with the operations that run if all conditions hold. */
+        /** Returns a copy of this transaction that runs the given operations if all conditions hold. */
         public Txn then(Op... operations) {
             return new Txn(conditions, List.of(operations), failure);
         }
 
-        /** The same with the operations that run if a condition fails. */
+        /** Returns a copy of this transaction that runs the given operations if any condition fails. */
         public Txn otherwise(Op... operations) {
             return new Txn(conditions, success, List.of(operations));
         }

@@ -6,37 +6,39 @@ import java.util.Comparator;
 import java.util.Objects;
 
 /**
- * A key, or a range of keys in unsigned byte order, written as etcd does.
+ * A single key, or a range of keys in unsigned lexicographic byte order. It is represented like etcd's {@code key} and
+ * {@code range_end}.
  *
- * @param key the first key
- * @param end empty for the one key, a single zero byte for all keys from it on, and otherwise the first key behind the span
+ * @param key the first key, inclusive
+ * @param end the end of the range, exclusive; or empty for a single key; or one zero byte for a range without an upper
+ *     bound
  */
 public record Span(ByteString key, ByteString end) {
-    /** The order of keys. */
+    /** The comparator for the store's key order, which compares bytes lexicographically as unsigned values. */
     public static final Comparator<ByteString> ORDER = Span::compare;
 
     private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
-    /** Beyond so many equal bytes, a comparison is worth the buffers that make it faster. */
+    /** The length of common prefix beyond which a bulk comparison is faster, despite allocating buffers. */
     private static final int SHORT_BYTES = 64;
 
-    /** Refuses null. */
+    /** Creates a span. Neither argument may be null. */
     public Span {
         Objects.requireNonNull(key, "key");
         Objects.requireNonNull(end, "end");
     }
 
-    /** One key. */
+    /** Returns a span that contains only the given key. */
     public static Span of(ByteString key) {
         return new Span(key, ByteString.EMPTY);
     }
 
-    /** One key, as UTF-8. */
+    /** Returns a span that contains only the given key, encoded as UTF-8. */
     public static Span of(String key) {
         return of(Names.utf8("key", key));
     }
 
-    /** All keys that begin with some bytes. */
+    /** Returns the span of all keys that start with the given bytes. */
     public static Span prefix(ByteString prefix) {
         for (int i = prefix.size() - 1; i >= 0; i--) {
             if (prefix.byteAt(i) != (byte) 0xff) {
@@ -48,32 +50,32 @@ public record Span(ByteString key, ByteString end) {
         return new Span(prefix.isEmpty() ? UNBOUNDED : prefix, UNBOUNDED);
     }
 
-    /** All keys that begin with a text, as UTF-8. */
+    /** Returns the span of all keys that start with the given string, encoded as UTF-8. */
     public static Span prefix(String prefix) {
         return prefix(Names.utf8("prefix", prefix));
     }
 
-    /** All keys. */
+    /** Returns the span that contains every key. */
     public static Span all() {
         return prefix(ByteString.EMPTY);
     }
 
-    /** Whether this is one key. */
+    /** Returns true if this span is a single key rather than a range. */
     public boolean isSingle() {
         return end.isEmpty();
     }
 
-    /** Whether all keys from the first one on belong to this span. */
+    /** Returns true if this span is a range without an upper bound. */
     public boolean isUnbounded() {
         return end.equals(UNBOUNDED);
     }
 
-    /** Whether no key belongs to this span, because it ends where it begins or before. */
+    /** Returns true if this span cannot contain any key, because its end is not after its start. */
     public boolean isEmpty() {
         return !contains(key);
     }
 
-    /** Whether a key belongs to this span. */
+    /** Returns true if the given key is within this span. */
     public boolean contains(ByteString other) {
         if (isSingle()) {
             return key.equals(other);
@@ -81,7 +83,7 @@ public record Span(ByteString key, ByteString end) {
         return compare(key, other) <= 0 && (isUnbounded() || compare(other, end) < 0);
     }
 
-    /** The keys of this range that come after one of them. */
+    /** Returns the part of this range that follows the given key, for example to read the next page. */
     public Span after(ByteString last) {
         return new Span(last.concat(UNBOUNDED), end);
     }

@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks, semaphores, elections, maps and counters that the processes of an application share. Three or five processes with disks {@link
- * #start} a member each, and any others {@link #connect}. Any thread may use a store and its structures.
+ * Distributed locks, semaphores, elections, maps and counters that an application's processes share. Three or five
+ * processes with disks each {@link #start} a cluster member, and any other processes {@link #connect} as clients. A
+ * store and the objects obtained from it are thread-safe.
  *
  * <pre>{@code
  * try (Store store = Store.start(member -> member.raftAddress(address).dataDirectory(data).members(three));
@@ -45,18 +46,25 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Structures need not be created, and getting one asks nobody. Names have 1 to 1,024 characters. A lock and an election of
- * the same name are the same thing. In keys, names are escaped so that structures stay apart: {@code %}, {@code /} and {@code :}
- * become {@code %25}, {@code %2F} and {@code %3A}. Only {@link #lockAt} and {@link #electionAt} take a name as it is.
+ * <p>Locks, maps and the other objects do not have to be created first, and obtaining one by name sends no request.
+ * Names have 1 to 1,024 characters. A lock and an election with the same name are the same object.
+ *
+ * <p>Names are escaped in the underlying keys, so that objects cannot overlap: {@code %}, {@code /} and {@code :}
+ * become {@code %25}, {@code %2F} and {@code %3A}. Only {@link #lockAt} and {@link #electionAt} use a name unescaped.
  */
 public interface Store extends AutoCloseable {
-    /** The name under which hosts declare the store's group, see {@link Builder#on}. */
+    /** The group name under which hosts declare the store; see {@link Builder#on}. */
     String GROUP = StoreService.GROUP;
 
-    /** The type of the store's group. Its settings for snapshots and its listeners may be changed, and no others. */
+    /**
+     * The group type with which hosts declare the store. Only its snapshot settings and listeners may be customized.
+     */
     GroupType<?, ?, ?> TYPE = StoreService.TYPE;
 
-    /** Collects the settings of a store that do not belong to its member or client. */
+    /**
+     * A builder for a {@link Store}. It holds the settings of the store itself; those of the underlying member or
+     * client are passed to {@link #start} or {@link #connect}.
+     */
     final class Builder {
         private Duration leaseTtl = Duration.ofSeconds(10);
         private Duration requestTimeout = Duration.ofSeconds(5);
@@ -66,23 +74,25 @@ public interface Store extends AutoCloseable {
         private Builder() {}
 
         /**
-         * After how long the locks of this process are free if it dies. Its holds are lost if it cannot reach the cluster for
-         * a half to three quarters of that time. From 100 ms to a day, default 10 s.
+         * Sets the time to live of this process's lease, which is how long its locks remain held after it crashes. The
+         * process loses its locks if it cannot reach the cluster for between half and three quarters of this time. Must
+         * be between 100 ms and one day. The default is 10 seconds.
          */
         public Builder leaseTtl(Duration value) {
             leaseTtl = within("leaseTtl", value, Duration.ofMillis(100));
             return this;
         }
 
-        /** How long a request may take. From 1 ms to a day, default 5 s. */
+        /** Sets the timeout for requests to the store. Must be between 1 ms and one day. The default is 5 seconds. */
         public Builder requestTimeout(Duration value) {
             requestTimeout = within("requestTimeout", value, Duration.ofMillis(1));
             return this;
         }
 
         /**
-         * What {@link Store#locks} calls this process where it holds or waits, such as the name of its pod. From 1 to 200
-         * characters. By default its host and process id, or "unnamed" in another {@link #world}.
+         * Sets the name under which {@link Store#locks} shows this process as a holder or waiter, such as its pod name.
+         * Must have 1 to 200 characters. The default is the host name and process ID, or {@code "unnamed"} in a custom
+         * {@link #world}.
          */
         public Builder processName(String value) {
             Names.utf8("processName", value);
@@ -94,7 +104,10 @@ public interface Store extends AutoCloseable {
             return this;
         }
 
-        /** Runs the store in a world of somebody else's making, a simulated one for example. */
+        /**
+         * Sets the runtime environment of the store, such as a simulation. For Coracle's own modules; applications do
+         * not need this method.
+         */
         public Builder world(World value) {
             world = Objects.requireNonNull(value, "world");
             return this;
@@ -109,9 +122,11 @@ public interface Store extends AutoCloseable {
         }
 
         /**
-         * Starts a member, as {@link RaftBuilder#start()} does.
+         * Starts a cluster member in this process, and returns the store that it runs. Blocks and throws as described
+         * for {@link RaftBuilder#start()}.
          *
-         * @param member sets at least the address and the directory. The store sets the kind, the command check, the entry size and the callback executor itself.
+         * @param member configures the member, and must set at least its address and data directory. The store
+         *     overrides the cluster kind, command check, maximum entry size and callback executor
          */
         public Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
             World actual = world == null ? World.real() : world;
@@ -133,9 +148,10 @@ public interface Store extends AutoCloseable {
         }
 
         /**
-         * Uses the store that a host runs beside its other groups. Each host declares it with {@code group(Store.GROUP,
-         * Store.TYPE)}, and then serves it whether or not it calls this. While the host's own replica does not run, the store
-         * uses the other hosts. It ends when the host stops; closing it leaves the host running.
+         * Returns the store that a host runs alongside its other groups. Every host must declare it with
+         * {@code group(Store.GROUP, Store.TYPE)}, and then serves it whether or not this method is called. While the
+         * host's own replica is not running, the store uses the other hosts. The store is closed when the host stops,
+         * but closing the store does not stop the host.
          *
          * @throws IllegalArgumentException if the host has not declared the store
          */
@@ -148,9 +164,10 @@ public interface Store extends AutoCloseable {
         }
 
         /**
-         * Connects to members, or to hosts that run the store. None is asked before the first request.
+         * Returns a store that connects as a client to the members or hosts that run it. No connection is made until
+         * the first request.
          *
-         * @param client sets at least the addresses
+         * @param client configures the client, and must set at least the addresses
          */
         public Store connect(Consumer<RaftClient.Builder<?, ?>> client) {
             World actual = world == null ? World.real() : world;
@@ -181,50 +198,65 @@ public interface Store extends AutoCloseable {
         }
     }
 
-    /** Begins to configure a store. */
+    /** Returns a new builder for a store. */
     static Builder builder() {
         return new Builder();
     }
 
-    /** Starts a member with the defaults, see {@link Builder#start}. */
+    /**
+     * Starts a cluster member in this process with the default store settings, and returns the store that it runs.
+     *
+     * @param member configures the member, and must set at least its address and data directory
+     * @see Builder#start
+     */
     static Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
         return builder().start(member);
     }
 
-    /** Connects to members with the defaults. One address that answers is enough. */
+    /**
+     * Connects to a store at the given {@code host:port} addresses, with default settings. One reachable address is
+     * enough.
+     */
     static Store connect(String... addresses) {
         return connect(List.of(addresses));
     }
 
-    /** The same from a list. */
+    /**
+     * Connects to a store at the given list of {@code host:port} addresses, with default settings. One reachable
+     * address is enough.
+     */
     static Store connect(List<String> addresses) {
         return builder().connect(client -> client.addresses(addresses));
     }
 
     /**
-     * The lock of a name. Its keys are below {@code name/}, with the name escaped. So {@code etcdctl lock} queues for the same
-     * lock only if the name has no {@code %}, {@code /} or {@code :}; see {@link #lockAt}.
+     * Returns the distributed lock with the given name. Its keys have the prefix {@code name/}, with the name escaped.
+     * {@code etcdctl lock} therefore uses the same lock only if the name contains no {@code %}, {@code /} or {@code :};
+     * otherwise use {@link #lockAt}.
      */
     FencedLock lock(String name);
 
     /**
-     * The lock that etcd's clients know by this name. Its keys are below {@code name/}, with the name as it is. As in etcd, every
-     * key there queues for it: {@code lockAt("a")} also waits for the holders of {@code lockAt("a/b")}, and for the entries of a
-     * map if it is called {@code map:name}.
+     * Returns the lock that etcd clients know by the given name. Its keys have the prefix {@code name/}, without
+     * escaping. As in etcd, every key with that prefix counts as a contender. For example, {@code lockAt("a")} also
+     * waits for the holders of {@code lockAt("a/b")}, and {@code lockAt("map:name")} waits for the entries of a map.
      *
-     * @throws UnsupportedOperationException by default, if the name would have to be escaped; never in Coracle's own stores
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override, if the name
+     *     contains characters that need escaping
      */
     default FencedLock lockAt(String name) {
         return lock(requirePlain(name));
     }
 
-    /** The election of a name, with the keys of {@link #lock}. */
+    /** Returns the leader election with the given name. It uses the same keys as the {@link #lock} with that name. */
     Election election(String name);
 
     /**
-     * The election that etcd's clients know by this name, with the keys of {@link #lockAt}.
+     * Returns the leader election that etcd clients know by the given name. It uses the same unescaped keys as
+     * {@link #lockAt}.
      *
-     * @throws UnsupportedOperationException by default, if the name would have to be escaped; never in Coracle's own stores
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override, if the name
+     *     contains characters that need escaping
      */
     default Election electionAt(String name) {
         return election(requirePlain(name));
@@ -239,70 +271,91 @@ public interface Store extends AutoCloseable {
     }
 
     /**
-     * The read-write lock of a name, which has nothing to do with the {@link #lock} of that name. Its keys are below {@code
-     * rwlock:name/}, with the name escaped.
+     * Returns the distributed read-write lock with the given name, which is independent of the {@link #lock} with that
+     * name. Its keys have the prefix {@code rwlock:name/}, with the name escaped.
      *
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default FencedReadWriteLock readWriteLock(String name) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement readWriteLock");
     }
 
     /**
-     * The semaphore of a name. Its keys are below {@code semaphore:name/}, with the name escaped.
+     * Returns the distributed semaphore with the given name. Its keys have the prefix {@code semaphore:name/}, with the
+     * name escaped.
      *
-     * @param permits at least 1, and the same for all who use the semaphore at the same time
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @param permits the number of permits, at least 1. All concurrent users of the semaphore must pass the same number
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default FencedSemaphore semaphore(String name, int permits) {
         throw new UnsupportedOperationException(getClass().getName() + " does not implement semaphore");
     }
 
-    /** The map of a name. An entry has the key {@code map:name/key}, with the name escaped and the entry's key as it is. */
+    /**
+     * Returns the distributed map with the given name. Each entry is stored under {@code map:name/key}, where the name
+     * is escaped and the entry's key is not.
+     *
+     * @param values the codec for the map's values
+     */
     <V> StoreMap<V> map(String name, Codec<V> values);
 
-    /** The counter of a name. Its key is {@code counter:name}, with the name escaped, and its value is decimal text. */
+    /**
+     * Returns the distributed counter with the given name. Its value is stored in decimal notation under the key
+     * {@code counter:name}, with the name escaped.
+     */
     Counter counter(String name);
 
     /**
-     * Who holds and who waits for the locks of all processes, and the way to free one.
+     * Returns the directory of all processes' locks, which lists their holders and waiters and can force-release a
+     * lock.
      *
-     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default LockDirectory locks() {
         throw new UnsupportedOperationException(getClass().getName() + " must implement locks()");
     }
 
-    /** The keys and leases themselves. */
+    /** Returns the low-level API for keys, transactions, leases and watches. */
     Keys keys();
 
-    /** Asks for the store's size. Blocks. */
+    /** Returns the store's current revision, size and limits. Blocks until the cluster has responded. */
     StoreStatus status();
 
     /**
-     * Changes the limits on all members. Blocks. Nothing is deleted if the store is larger already. A limit that a
-     * member's heap cannot hold gets a warning in the status, and growth is refused before it is reached.
+     * Changes the store's size limits on all members, and blocks until the change is applied. No keys are deleted if
+     * the store already exceeds the new limit. If a limit is too large for a member's heap, the status shows a warning,
+     * and the store stops growing before it reaches the limit.
      */
     void setLimits(StoreLimits limits);
 
-    /** What this process does with the store. Asks nobody. The counts may lag a moment behind the calls. */
+    /**
+     * Returns the numbers of locks that this process holds, is waiting for and has lost. The counts may lag slightly.
+     * This method sends no request.
+     */
     StoreActivity activity();
 
-    /** How much more the store takes, as this process's member sees it; empty in a process that has connected. Asks nobody. */
+    /**
+     * Returns the store's remaining capacity as seen by this process's member, or an empty optional if this process is
+     * only a client. This method sends no request.
+     */
     default Optional<StoreCapacity> capacity() {
         return Optional.empty();
     }
 
     /**
-     * The member, for its status, its backups and changes of members; empty in a process that has connected. On a host it is
-     * the host's replica: empty unless that runs, and a new one after {@link RaftHost#restart}. The callbacks of its
-     * futures share a pool with the store's own steps, so fewer than 256 of them may block at once.
+     * Returns the underlying Raft member, for status, backups and membership changes, or an empty optional if this
+     * process is only a client. On a host, this is the host's replica, which is absent while it is not running and is a
+     * new instance after {@link RaftHost#restart}.
+     *
+     * <p>Callbacks of the member's futures share a thread pool with the store, so fewer than 256 of them may block at
+     * the same time.
      */
     Optional<Raft<?, ?, ?>> member();
 
     /**
-     * Ends the watches, gives up all holds, which count as lost, and closes the member or the client, but no host. If the cluster does not
-     * confirm that within two seconds, the locks become free when the lease ends.
+     * Closes this store. This ends all watches, releases all holds and marks them as lost, and closes the underlying
+     * member or client, but not a host. If the cluster does not confirm the release within two seconds, the locks are
+     * released when the lease expires.
      */
     @Override
     void close();

@@ -3,12 +3,13 @@ package dev.coracle.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one process does with a store. Later versions may add components: use the accessors.
+ * Monitoring data about one process's use of a store. Later versions may add record components, so use the accessors
+ * rather than the constructor or record patterns.
  *
- * @param holders the locks and elections that it holds
- * @param waiters its attempts that wait for one
- * @param lostHolds how many holds it has lost since it started
- * @param status the store as this member has applied it; null in a process that is no member
+ * @param holders the number of locks and elections that the process holds
+ * @param waiters the number of the process's acquisitions that are waiting
+ * @param lostHolds the number of holds that the process has lost since it started
+ * @param status the status of the store on this process's member, or null if the process is only a client
  */
 public record StoreActivity(
         int holders, int waiters, long lostHolds, @Nullable StoreStatus status) {}

@@ -1,10 +1,12 @@
 package dev.coracle.store;
 
 /**
- * How much more a store takes, as one member sees it. Later versions may add components: use the accessors.
+ * A store's remaining capacity, as seen by one member. Later versions may add record components, so use the accessors
+ * rather than the constructor or record patterns.
  *
- * @param growthRefused whether new keys and leases are refused as {@link StoreException.Kind#FULL}, by the limit or by a heap
- * @param heapUsedBytes an estimate of what the keys, values and leases take on the heap that has the least room left
- * @param heapLimitBytes how much they may take there; 0 if no member has stated its heap
+ * @param growthRefused whether new keys and leases are rejected as {@link StoreException.Kind#FULL}, because of the
+ *     size limit or a member's heap
+ * @param heapUsedBytes the estimated heap usage of the keys, values and leases, on the member with the least free heap
+ * @param heapLimitBytes the heap that the store may use on that member, or 0 if no member has reported its heap
  */
 public record StoreCapacity(boolean growthRefused, long heapUsedBytes, long heapLimitBytes) {}

@@ -2,57 +2,60 @@ package dev.coracle.store;
 
 import dev.coracle.RaftException;
 
-/** The store has refused a request, which has changed nothing. Failures of the cluster are {@link RaftException}s instead. */
+/**
+ * Thrown if the store rejects a request. The request has changed nothing. Failures of the cluster itself are reported
+ * as {@link RaftException} instead.
+ */
 public final class StoreException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Why a request was refused. Later versions may add constants, at the end. */
+    /** The reason why the store rejected a request. Later versions may add constants at the end. */
     public enum Kind {
-        /** The request breaks a rule that has no kind of its own. */
+        /** The request is invalid for a reason that no other constant covers. */
         INVALID,
-        /** A key is empty. */
+        /** The request contains an empty key. */
         EMPTY_KEY,
-        /** A list of a transaction is too long. */
+        /** A transaction has too many conditions or operations. */
         TOO_MANY_OPERATIONS,
-        /** A transaction puts a key that it also puts or deletes elsewhere. */
+        /** A transaction puts a key that another of its operations also puts or deletes. */
         DUPLICATE_KEY,
-        /** A put both keeps the value and gives one. */
+        /** A put specifies a new value, but also asks to keep the current value. */
         VALUE_GIVEN,
-        /** A put has more than one of a lease, a TTL and the order to keep the lease. */
+        /** A put specifies more than one of a lease ID, a TTL, and keeping the current lease. */
         LEASE_GIVEN,
-        /** The request has more than 1.5 MiB, or puts a key of more than 1 MiB. */
+        /** The request is larger than 1.5 MiB, or puts a key that is larger than 1 MiB. */
         REQUEST_TOO_LARGE,
-        /** The request reads too much: use a limit, or read in the order of the keys. */
+        /** The result would be too large. Set a limit, or read in ascending key order. */
         RESULT_TOO_LARGE,
-        /** A put keeps the value or the lease of a key that does not exist. */
+        /** A put asks to keep the value or lease of a key that does not exist. */
         KEY_NOT_FOUND,
-        /** The lease does not exist, or has ended. */
+        /** The lease does not exist, has expired, or was revoked. */
         LEASE_NOT_FOUND,
-        /** A lease with this id exists. */
+        /** A lease with the requested ID already exists. */
         LEASE_EXISTS,
-        /** The TTL is longer than 9,000,000,000 seconds. */
+        /** The requested TTL is longer than 9,000,000,000 seconds. */
         TTL_TOO_LARGE,
-        /** The revision is no longer in the history. */
+        /** The requested revision has been compacted, and is no longer in the history. */
         COMPACTED,
-        /** The store has not reached the revision. */
+        /** The requested revision is greater than the store's current revision. */
         FUTURE_REVISION,
-        /** The store would grow beyond {@link StoreLimits#liveBytes}, or beyond what a member's heap holds. */
+        /** The write would make the store exceed {@link StoreLimits#liveBytes}, or the capacity of a member's heap. */
         FULL,
-        /** The value is no decimal {@code long}, or the sum would be none. */
+        /** The key's value is not a decimal {@code long}, or the sum would overflow a {@code long}. */
         NOT_A_NUMBER,
-        /** Too many questions wait on the member. The request may be repeated. */
+        /** Too many queries are pending on the member. The request is safe to retry. */
         OVERLOADED
     }
 
     private final Kind kind;
 
-    /** A refusal, for example in a test double. */
+    /** Creates an exception with the given kind and detail message, for example in a test double. */
     public StoreException(Kind kind, String message) {
         super(message);
         this.kind = kind;
     }
 
-    /** Why the request was refused. */
+    /** Returns the reason why the store rejected the request. */
     public Kind kind() {
         return kind;
     }

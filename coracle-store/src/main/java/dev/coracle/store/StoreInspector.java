@@ -5,11 +5,11 @@ import dev.coracle.store.internal.wire.RequestText;
 import dev.coracle.store.internal.wire.SnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 
-/** Lets {@code describe} print the data directory of a store. */
+/** Provides the {@link Inspector} with which the {@code describe} command prints a store's data directory. */
 public final class StoreInspector {
     private StoreInspector() {}
 
-    /** An inspector that prints a store's commands as text, and sums up its newest snapshot. */
+    /** Returns an inspector that prints a store's commands as text and summarizes its latest snapshot. */
     public static Inspector<?> create() {
         return new Inspector<>(Wire.REQUESTS, RequestText::of).withSnapshots(SnapshotFormat::summarize);
     }

@@ -1,19 +1,22 @@
 package dev.coracle.store;
 
 /**
- * How much a store keeps. All of it is on the heap of every member. The limits are replicated.
+ * The size limits of a store, which keeps all its data on the heap of every member. The limits are replicated, so they
+ * are the same on all members.
  *
- * @param liveBytes the keys and values, with 150 bytes for each key and each lease. Beyond it, growth is refused.
- * @param historyBytes the events with their previous values, and 600 bytes for each. Beyond it, the oldest are compacted.
+ * @param liveBytes the limit for current keys and values, counting 150 extra bytes per key and per lease. Writes that
+ *     would exceed it are rejected
+ * @param historyBytes the limit for past events and their previous values, counting 600 extra bytes per event. Beyond
+ *     it, the oldest events are compacted
  */
 public record StoreLimits(long liveBytes, long historyBytes) {
-    /** 128 MiB and 64 MiB. */
+    /** The default limits: 128 MiB of live data and 64 MiB of history. */
     public static final StoreLimits DEFAULTS = new StoreLimits(128L << 20, 64L << 20);
 
     /**
-     * Checks the limits.
+     * Creates the limits.
      *
-     * @throws IllegalArgumentException if one is negative
+     * @throws IllegalArgumentException if a limit is negative
      */
     public StoreLimits {
         if (liveBytes < 0 || historyBytes < 0) {

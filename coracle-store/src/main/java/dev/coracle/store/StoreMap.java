@@ -8,114 +8,194 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A replicated map with text keys. All methods are linearizable, and each request blocks for up to the request timeout. They throw {@link
- * StoreException} if the store refuses, and {@link RaftException} if the cluster fails; its certainty says whether a change may
- * have been made. No change is ever made twice. A method that sets a value without a TTL makes the entry permanent.
+ * A distributed map with string keys. All operations are linearizable, and a change is never applied twice. Setting a
+ * value without a TTL makes the entry permanent.
  *
- * <p>The methods that return a future do not block, and the future fails as they would. Calls that are pending at the same time
- * take effect in any order, and cancelling a future does not take a change back. Callbacks may block, as with {@link Keys}. Values
- * are decoded on the threads of callbacks, so a callback should call {@link #get} and not wait for {@link #getAsync}. In other
- * implementations than Coracle's, these methods by default run the blocking ones on the calling thread.
+ * <p>The synchronous methods block for up to the request timeout per request. They throw {@link StoreException} if the
+ * store rejects the request, and {@link RaftException} if the cluster is unavailable. In the latter case, the
+ * exception's certainty tells whether the change may have been applied.
  *
- * @param <V> the values, which are never null
+ * <p>The asynchronous methods do not block, and their futures fail with the same exceptions. Concurrent calls take
+ * effect in any order, and canceling a future does not undo a change. Callbacks may block, as described for
+ * {@link Keys}. Values are decoded on the callback threads, so a callback should call {@link #get} rather than wait for
+ * {@link #getAsync}. The default implementations, which Coracle's maps override, call the synchronous methods on the
+ * calling thread.
+ *
+ * @param <V> the type of the values, which are never null
  */
 public interface StoreMap<V> {
     /**
-     * Follows a map. Its methods are called one at a time.
+     * Receives the contents of a map and all later changes; see {@link StoreMap#watch}. The methods are never called
+     * concurrently.
      *
-     * @param <V> the values
+     * @param <V> the type of the values
      */
     interface Listener<V> {
-        /** The whole content: first, and again if the listener has fallen behind the history. It replaces all before. */
+        /**
+         * Called with the map's full contents when the watch starts, and again if the listener has fallen too far
+         * behind to receive individual changes. The contents replace everything received earlier.
+         */
         void onContent(Map<String, V> content);
 
-        /** A key has got a value, or was removed if that is empty. */
+        /**
+         * Called when a key has been set or removed.
+         *
+         * @param value the new value, or an empty optional if the key was removed
+         */
         void onChange(String key, Optional<V> value);
     }
 
-    /** The value of a key. */
+    /** Returns the value for the given key, or an empty optional if the key is absent. */
     Optional<V> get(String key);
 
-    /** Sets a key. */
+    /** Sets the value for the given key, and removes any TTL that the entry had. */
     void put(String key, V value);
 
-    /** Sets a key that is removed after a time, and never earlier. */
+    /** Sets the value for the given key. The entry expires after the given time to live, and never earlier. */
     void put(String key, V value, Duration ttl);
 
-    /** Sets a key unless it has a value, and tells whether it did. */
+    /**
+     * Sets the value for the given key only if the key is absent.
+     *
+     * @return true if the value was set
+     */
     boolean putIfAbsent(String key, V value);
 
-    /** The same for a key that is removed after a time. */
+    /**
+     * Sets the value for the given key only if the key is absent. The new entry expires after the given time to live.
+     *
+     * @return true if the value was set
+     */
     boolean putIfAbsent(String key, V value, Duration ttl);
 
-    /** Sets a key if its value equals {@code expected}, and tells whether it did. It may block as long as {@link #compute}. */
+    /**
+     * Atomically sets the value for the given key if its current value equals {@code expected}. This method may block
+     * as long as {@link #compute}.
+     *
+     * @return true if the value was replaced
+     */
     boolean replace(String key, V expected, V value);
 
     /**
-     * Replaces a key's value, or its absence, by what a function makes of it, and returns that. The function runs on the
-     * calling thread, and again if the key has changed meanwhile. No try begins after the request timeout. Each is a read and a
-     * write with a whole timeout of their own, so the call may block for three timeouts.
+     * Atomically updates the value for the given key with a function. An empty optional stands for an absent key, both
+     * as the function's argument and as its result. The function runs on the calling thread, and runs again if the key
+     * was changed concurrently.
+     *
+     * <p>No new attempt starts after the request timeout. Each attempt is a read and a write with their own timeouts,
+     * so this method may block for up to three request timeouts.
+     *
+     * @return the new value, or an empty optional if the key is now absent
      */
     Optional<V> compute(String key, UnaryOperator<Optional<V>> function);
 
-    /** Removes a key, and tells whether it had a value. */
+    /**
+     * Removes the entry for the given key.
+     *
+     * @return true if the key was present
+     */
     boolean remove(String key);
 
-    /** The number of keys. */
+    /** Returns the number of entries in this map. */
     long size();
 
-    /** A copy of the content at one moment, in the order of the keys' UTF-8 bytes. */
+    /** Returns a point-in-time copy of this map, ordered by the UTF-8 bytes of the keys. */
     Map<String, V> toMap();
 
-    /** Tells a listener the content, and then every change, in order. */
+    /**
+     * Registers a listener that receives this map's current contents, and then every change in order.
+     *
+     * @return the subscription; close it to stop listening
+     */
     Watch watch(Listener<V> listener);
 
-    /** Like {@link #get}, with a future. */
+    /**
+     * Reads the value for the given key without blocking.
+     *
+     * @return a future that completes with the value, or with an empty optional if the key is absent
+     */
     default CompletableFuture<Optional<V>> getAsync(String key) {
         return CompletableFuture.completedFuture(this).thenApply(self -> get(key));
     }
 
-    /** Like {@link #put(String, Object)}, with a future. */
+    /**
+     * Sets the value for the given key without blocking, like {@link #put(String, Object)}.
+     *
+     * @return a future that completes when the value has been set
+     */
     default CompletableFuture<Void> putAsync(String key, V value) {
         return CompletableFuture.completedFuture(this).thenRun(() -> put(key, value));
     }
 
-    /** Like {@link #put(String, Object, Duration)}, with a future. */
+    /**
+     * Sets the value for the given key without blocking. The entry expires after the given time to live.
+     *
+     * @return a future that completes when the value has been set
+     */
     default CompletableFuture<Void> putAsync(String key, V value, Duration ttl) {
         return CompletableFuture.completedFuture(this).thenRun(() -> put(key, value, ttl));
     }
 
-    /** Like {@link #putIfAbsent(String, Object)}, with a future. */
+    /**
+     * Sets the value for the given key without blocking, but only if the key is absent.
+     *
+     * @return a future that completes with true if the value was set
+     */
     default CompletableFuture<Boolean> putIfAbsentAsync(String key, V value) {
         return CompletableFuture.completedFuture(this).thenApply(self -> putIfAbsent(key, value));
     }
 
-    /** Like {@link #putIfAbsent(String, Object, Duration)}, with a future. */
+    /**
+     * Sets the value for the given key without blocking, but only if the key is absent. The new entry expires after the
+     * given time to live.
+     *
+     * @return a future that completes with true if the value was set
+     */
     default CompletableFuture<Boolean> putIfAbsentAsync(String key, V value, Duration ttl) {
         return CompletableFuture.completedFuture(this).thenApply(self -> putIfAbsent(key, value, ttl));
     }
 
-    /** Like {@link #replace}, with a future. */
+    /**
+     * Sets the value for the given key without blocking, but only if its current value equals {@code expected}.
+     *
+     * @return a future that completes with true if the value was replaced
+     */
     default CompletableFuture<Boolean> replaceAsync(String key, V expected, V value) {
         return CompletableFuture.completedFuture(this).thenApply(self -> replace(key, expected, value));
     }
 
-    /** Like {@link #compute}, with a future. The function runs where callbacks do. */
+    /**
+     * Atomically updates the value for the given key like {@link #compute}, but without blocking. The function runs on
+     * a callback thread.
+     *
+     * @return a future that completes with the new value, or with an empty optional if the key is now absent
+     */
     default CompletableFuture<Optional<V>> computeAsync(String key, UnaryOperator<Optional<V>> function) {
         return CompletableFuture.completedFuture(this).thenApply(self -> compute(key, function));
     }
 
-    /** Like {@link #remove}, with a future. */
+    /**
+     * Removes the entry for the given key without blocking.
+     *
+     * @return a future that completes with true if the key was present
+     */
     default CompletableFuture<Boolean> removeAsync(String key) {
         return CompletableFuture.completedFuture(this).thenApply(self -> remove(key));
     }
 
-    /** Like {@link #size}, with a future. */
+    /**
+     * Counts the entries in this map without blocking.
+     *
+     * @return a future that completes with the number of entries
+     */
     default CompletableFuture<Long> sizeAsync() {
         return CompletableFuture.completedFuture(this).thenApply(self -> size());
     }
 
-    /** Like {@link #toMap}, with a future. */
+    /**
+     * Copies this map without blocking, like {@link #toMap}.
+     *
+     * @return a future that completes with a point-in-time copy of the map
+     */
     default CompletableFuture<Map<String, V>> toMapAsync() {
         return CompletableFuture.completedFuture(this).thenApply(self -> toMap());
     }

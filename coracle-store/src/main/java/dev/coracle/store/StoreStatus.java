@@ -1,11 +1,13 @@
 package dev.coracle.store;
 
 /**
- * The size of a store, as of one revision. Later versions may add components: use the accessors.
+ * The size and limits of a store at one revision. Later versions may add record components, so use the accessors rather
+ * than the constructor or record patterns.
  *
- * @param compactedRevision the revision below which nothing can be read or watched; 0 if there was no compaction
- * @param liveBytes what counts against {@link StoreLimits#liveBytes}
- * @param historyBytes what counts against {@link StoreLimits#historyBytes}
+ * @param compactedRevision the oldest revision that can still be read or watched, or 0 if the history has never been
+ *     compacted
+ * @param liveBytes the size of the current data, as counted against {@link StoreLimits#liveBytes}
+ * @param historyBytes the size of the history, as counted against {@link StoreLimits#historyBytes}
  */
 public record StoreStatus(
         long revision,

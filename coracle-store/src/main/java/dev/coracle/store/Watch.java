@@ -4,17 +4,19 @@ import dev.coracle.RaftException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A listener's subscription. The listener runs on a thread of Coracle. While it is busy, nothing is queued for it and nobody
- * else is delayed, unless 64 listeners of one store are busy at once: then the others wait. The watch outlasts failures of the cluster.
+ * A listener's subscription to changes in the store. A watch survives cluster outages. The listener runs on one of
+ * Coracle's threads. While it is busy, no events are buffered for it and other listeners are not delayed, unless 64
+ * listeners of the same store are busy concurrently.
  */
 public interface Watch extends AutoCloseable {
     /**
-     * Completes when the watch has ended: normally if it or its store was closed, and otherwise with what the listener or a
-     * codec threw, with a {@link StoreException}, or with a {@link RaftException} if the member has stopped or refuses this process.
+     * Returns a future that completes when this watch has ended. It completes normally if the watch or its store was
+     * closed. Otherwise it fails with the exception that the listener or a codec threw, with a {@link StoreException},
+     * or with a {@link RaftException} if the member has stopped or rejects this process.
      */
     CompletableFuture<Watch> ended();
 
-    /** Ends the watch. A call of the listener that has begun, or is just beginning, is not waited for. */
+    /** Stops this watch. This method does not wait for a listener call that is running or about to start. */
     @Override
     void close();
 }

@@ -1,4 +1,7 @@
-/** Locks, elections, maps and counters on one replicated key-value store. Begin with {@link dev.coracle.store.Store}. */
+/**
+ * Distributed locks, leader elections, maps and counters, built on a replicated key-value store. Start with
+ * {@link dev.coracle.store.Store}.
+ */
 @NullMarked
 package dev.coracle.store;
 
