@@ -5,12 +5,13 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * The decisions about a group that runs on some of the hosts.
+ * The placement decisions for a group that runs on only some of the hosts.
  *
- * @param replicas how many the application wants
- * @param minVoters a voter leaves only while so many others vote. Less than {@code replicas} if there are too few hosts
- * @param leader the host that should lead
- * @param target the host that the move in progress adds; 0 if there is none
+ * @param replicas the number of replicas that the application wants
+ * @param minVoters a voter may leave only while at least this many others vote; less than {@code replicas} if there are
+ *     too few hosts
+ * @param leader the ID of the host that should lead the group
+ * @param target the ID of the host to which a replica is being moved, or 0 if no move is in progress
  */
 public record Assignment(int replicas, int minVoters, long leader, long target) {
     public Assignment {

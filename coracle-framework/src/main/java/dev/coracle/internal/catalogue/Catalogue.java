@@ -18,28 +18,34 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The state machine of a host's root group. It records where replicas are, and decides that only for groups on every voter, which
- * follow the root group's configuration. The result of a command is {@link #ACCEPTED}, or the reason why it was refused.
+ * The state machine of the hosts' root group, which records the groups and the locations of their replicas. It places
+ * replicas itself only for groups that run on every voter, which follow the root group's configuration. The result of a
+ * command is {@link #ACCEPTED}, or the reason why the command was refused.
  */
 public final class Catalogue implements StateMachine<CatalogueCommand, String> {
     public static final String ACCEPTED = "";
 
-    /** The result of a command that was planned for another state. */
+    /** The result of a command that was planned against a state that has since changed. */
     public static final String OUTDATED = "the group or the hosts have changed meanwhile; try again";
 
     public static final Codec<String> RESULTS = Codec.utf8();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    /** Written by the applier. */
+    /** The current state. Written only by the applier thread. */
     private volatile CatalogueState state = CatalogueState.EMPTY;
 
-    /** The state as of the last applied entry. During the replay at a start, the host has acted on later ones. Thread-safe. */
+    /**
+     * Returns the state as of the last applied entry. During the log replay at startup, this may be older than a state
+     * on which the host has already acted. Thread-safe.
+     */
     public CatalogueState state() {
         return state;
     }
 
-    /** Adds a listener, which the applier calls after each change. It must not block. Thread-safe. */
+    /**
+     * Adds a listener that is called on the applier thread after each change. The listener must not block. Thread-safe.
+     */
     public void addListener(Runnable listener) {
         listeners.add(listener);
     }
@@ -89,7 +95,10 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         return fitting.size() == steps.size() ? ACCEPTED : OUTDATED;
     }
 
-    /** Only voters get new replicas, so a host that no longer votes and has none stays free. */
+    /**
+     * Returns whether a step still matches its group's row, and places new replicas only on voters. A host that has
+     * lost its vote and its replicas therefore never gets another replica.
+     */
     private static boolean fits(Rearrange.Step step, CatalogueState state) {
         GroupRow row = step.expected();
         return row.equals(state.group(row.name()))
@@ -131,7 +140,7 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         } else if (refusal == null && before.hosts().isEmpty()) {
             refusal = "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
-            // Otherwise the groups are still missing, and their host declares them again.
+            // If the layouts no longer fit, nothing is created, and the host declares the missing groups again.
             publish(next);
         }
         return refusal == null ? ACCEPTED : refusal;
@@ -141,7 +150,7 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         return layouts.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
     }
 
-    /** Whether no host gets replicas beyond its limit. */
+    /** Returns whether the new state adds no replicas to any host beyond the per-host limit. */
     private boolean hasRoom(CatalogueState next) {
         return next.hosts().stream()
                 .allMatch(host -> next.groups().census().replicasOn(host)
@@ -182,7 +191,10 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
                 () -> new Transition(state).delete(command.name(), state.all(command.name())));
     }
 
-    /** Each new group needs exactly one founding, and every other founding a group. */
+    /**
+     * Returns whether a restore or recovery still fits the current state. Each new group needs exactly one
+     * {@link Founding}, and every other founding must refer to an existing group.
+     */
     private boolean fits(Found command) {
         Set<String> added = new HashSet<>();
         command.declarations().forEach(declared -> added.addAll(declared.groupNames()));
@@ -210,8 +222,10 @@ public final class Catalogue implements StateMachine<CatalogueCommand, String> {
         return ACCEPTED;
     }
 
-    /** Places the replicas on the voters. The applier must call this with each configuration of the root group that it applies,
-     * and may repeat it. Of a joint configuration, the new voters count.
+    /**
+     * Updates the list of hosts to the root group's voters, and adjusts the groups that run on every voter. The applier
+     * must call this method with each configuration that it applies, and may repeat a call. In a joint configuration,
+     * the new voters are used.
      */
     public void follow(ConfState configuration) {
         List<Long> voters = configuration.voters().stream()

@@ -11,11 +11,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A command of the {@link Catalogue}. Each may be applied any number of times. The first byte of its encoding is its tag. */
+/**
+ * A command of the {@link Catalogue}. Every command is idempotent. The first byte of a command's encoding identifies
+ * its type.
+ */
 public sealed interface CatalogueCommand {
     Codec<CatalogueCommand> CODEC = new Coding();
 
-    /** Each command that release a5da3a54 does not know needs the level of placement, which keeps it from such hosts. */
+    /**
+     * The codec for catalogue commands. Commands that release a5da3a54 does not know require the format level of
+     * placement, so they are never sent to hosts of that release.
+     */
     final class Coding implements Codec.Plain<CatalogueCommand>, Codec.Leveled<CatalogueCommand> {
         private Coding() {}
 
@@ -60,15 +66,15 @@ public sealed interface CatalogueCommand {
 
     void write(ByteWriter out);
 
-    /** The application's version that every host needs before the command is proposed; 0 for any. */
+    /** Returns the application version that every host must have before the command is proposed, or 0 for any. */
     default int applicationVersion() {
         return 0;
     }
 
     /**
-     * Creates those of the declared groups that do not exist: all of them, or none.
+     * Atomically creates the declared groups that do not exist yet.
      *
-     * @param seed a random number, from which the groups' cluster ids are derived
+     * @param seed a random number from which the groups' cluster IDs are derived
      */
     record Declare(List<Declaration> declarations, long seed) implements CatalogueCommand {
         private static final int TAG = 1;
@@ -102,7 +108,10 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Reports that groups on every voter have removed the replicas with these keys, and will never add them again. */
+    /**
+     * Reports that the replicas with these keys have been permanently removed from their groups, which are groups that
+     * run on every voter.
+     */
     record Forget(List<Long> keys) implements CatalogueCommand {
         private static final int TAG = 2;
 
@@ -117,9 +126,9 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Like {@link Declare}, for groups that run on some of the hosts.
+     * Creates groups like {@link Declare}, for groups that run on only some of the hosts.
      *
-     * @param layouts one for each declared group, by its name
+     * @param layouts the layout of each declared group, by group name
      */
     record Place(Declare declare, Map<String, GroupLayout> layouts) implements CatalogueCommand {
         private static final int TAG = 3;
@@ -144,11 +153,14 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Changes where groups run. Each step that still fits its group and the hosts takes effect. */
+    /**
+     * Changes the hosts on which groups run. A step takes effect only if it still matches its group and the current
+     * hosts.
+     */
     record Rearrange(List<Step> steps) implements CatalogueCommand {
         private static final int TAG = 4;
 
-        /** Applies only to the row for which it was planned. */
+        /** A new layout for one group, which applies only if the group's row still equals {@code expected}. */
         public record Step(GroupRow expected, GroupLayout layout) {}
 
         public Rearrange {
@@ -173,11 +185,14 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Reports what the leaders of assigned groups have done. */
+    /** Reports the membership changes that have been completed by groups that run on only some of the hosts. */
     record Settle(List<Report> reports) implements CatalogueCommand {
         private static final int TAG = 5;
 
-        /** Says that a group has removed a replica for good, or else that the move to that replica is complete. */
+        /**
+         * Reports that a group has permanently removed the replica with this key or, if {@code removed} is false, that
+         * the move to that replica is complete.
+         */
         public record Report(String group, long key, boolean removed) {}
 
         public Settle {
@@ -199,7 +214,7 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Stops or resumes the planning of moves. */
+    /** Pauses or resumes the planning of replica moves. */
     record Pause(boolean paused) implements CatalogueCommand {
         private static final int TAG = 6;
 
@@ -210,10 +225,11 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Creates groups at run time: all of them, or none.
+     * Atomically creates groups at run time.
      *
-     * @param layouts by name. A group without one runs on every voter
-     * @param firstKey the catalogue's next key when this was planned. So a late copy cannot bring a deleted group back
+     * @param layouts the layouts by group name; a group without a layout runs on every voter
+     * @param firstKey the catalogue's next replica key when the command was planned; prevents a delayed duplicate from
+     *     recreating a deleted group
      */
     record Create(Declare declare, Map<String, GroupLayout> layouts, long firstKey) implements CatalogueCommand {
         private static final int TAG = 7;
@@ -230,7 +246,10 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Deletes a group or a set of shards, if its {@linkplain CatalogueState#first first row} still has this id and this flag. */
+    /**
+     * Deletes a group or a shard set, provided that its {@linkplain CatalogueState#first first row} still has the given
+     * {@code id} and {@code created} flag.
+     */
     record Delete(String name, long id, boolean created) implements CatalogueCommand {
         private static final int TAG = 8;
 
@@ -240,14 +259,15 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Reports that replicas of deleted groups have stopped for good. */
+    /** Reports that replicas of deleted groups have stopped permanently. */
     record Dropped(List<Stop> reports) implements CatalogueCommand {
         private static final int TAG = 9;
 
         /**
-         * Concerns one replica.
+         * Reports that one host's replica of a deleted group has stopped.
          *
-         * @param voters see {@link Deletion#staying}; 0 if the replica has not run, or its host was removed
+         * @param voters the value of {@link Deletion#staying} for the replica's configuration, or 0 if the replica
+         *     never ran or its host was removed
          */
         public record Stop(String group, long id, long host, int voters) {}
 
@@ -269,7 +289,10 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Takes keys for the logs that a restore is about to write, if {@code firstKey} is still the next one. */
+    /**
+     * Reserves replica keys for the logs that a restore is about to write, provided that {@code firstKey} is still the
+     * next unused key.
+     */
     record Reserve(long firstKey, int count) implements CatalogueCommand {
         private static final int TAG = 10;
 
@@ -286,10 +309,10 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Restores or recovers groups: all of them, or none.
+     * Atomically restores or recovers groups.
      *
-     * @param declarations those of the names that are new
-     * @param applicationVersion what the groups' logs require
+     * @param declarations the declarations of the groups that do not exist yet
+     * @param applicationVersion the application version that the groups' logs require
      */
     record Found(List<Declaration> declarations, List<Founding> foundings, int applicationVersion)
             implements CatalogueCommand {

@@ -15,14 +15,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalogue as of one entry of the root group. Immutable, and equal on all hosts at the same index.
+ * The catalogue of groups as of one log entry of the root group. Immutable, and equal on all hosts at the same index.
  *
- * @param hosts the voters of the root group, ascending
+ * @param hosts the IDs of the root group's voters, in ascending order
  * @param groups the groups by name
- * @param shards the number of shards of each set. A set is here together with all its groups, or not at all. Never changed
- * @param nextGroup above every id that a group has had
- * @param nextKey above every key that a replica has had
- * @param paused whether an operator has stopped the planning of moves
+ * @param shards the number of shards in each shard set, which is listed only together with all its groups; the map is
+ *     never modified
+ * @param nextGroup the next group ID, which is higher than any used so far
+ * @param nextKey the next replica key, which is higher than any used so far
+ * @param paused whether an operator has paused the planning of replica moves
  */
 public record CatalogueState(
         List<Long> hosts,
@@ -32,28 +33,37 @@ public record CatalogueState(
         long nextKey,
         boolean paused,
         Deletions deletions) {
-    /** The most groups beside the root group, including those whose deletion is pending. */
+    /** The maximum number of groups, excluding the root group and including groups whose deletion is pending. */
     public static final int MAX_GROUPS = 2048;
 
-    /** The most replicas on one host. */
+    /** The maximum number of replicas on one host. */
     public static final int MAX_REPLICAS = 256;
 
-    /** The most hosts among which groups are placed. */
+    /** The maximum number of hosts among which groups are placed. */
     public static final int MAX_HOSTS = 32;
 
-    /** The catalogue before the first entry. The root group has the id and the key 0. */
+    /** The catalogue before the first entry. Group ID 0 and replica key 0 are reserved for the root group. */
     public static final CatalogueState EMPTY =
             new CatalogueState(List.of(), Rows.EMPTY, Collections.emptySortedMap(), 1, 1, false, Deletions.NONE);
 
     private static final int FIRST_VERSION = 1;
 
-    /** Adds assignments and the pause. It is written only if there are any, since release a5da3a54 stops at it. */
+    /**
+     * The encoding version that adds assignments and the paused flag. It is written only if they are used, because
+     * release a5da3a54 cannot read it.
+     */
     private static final int WITH_ASSIGNMENTS = 2;
 
-    /** Adds deletions, and rows that are created or seeded. It is likewise written only if there are any. */
+    /**
+     * The encoding version that adds deletions, and groups that were created at run time or restored. It is written
+     * only if there are any.
+     */
     private static final int VERSION = 3;
 
-    /** The catalogue of one host whose groups are still to be restored. They count as deleted, so that no declaration creates them empty. */
+    /**
+     * Returns the catalogue of a single host whose groups have yet to be restored. The groups are marked as deleted, so
+     * that no declaration creates them empty.
+     */
     public static CatalogueState awaiting(long host, Collection<String> names) {
         return new CatalogueState(
                 List.of(host),
@@ -92,24 +102,24 @@ public record CatalogueState(
         });
     }
 
-    /** The group with a name such as {@code orders} or {@code carts/7}, or null if there is none. */
+    /** Returns the group with a name such as {@code orders} or {@code carts/7}, or null if there is none. */
     public @Nullable GroupRow group(String name) {
         return groups.get(name);
     }
 
-    /** The groups that have a replica on a host, leaving or not, in the order of their names. */
+    /** Returns the groups that have a replica on a host, including replicas that are leaving, sorted by name. */
     public List<GroupRow> groupsOn(long host) {
         return groups.values().stream()
                 .filter(row -> row.replicaOn(host) != null)
                 .toList();
     }
 
-    /** Whether any group runs on only some of the hosts. */
+    /** Returns whether any group runs on only some of the hosts. */
     public boolean hasAssignments() {
         return groups.census().assigned() > 0;
     }
 
-    /** The state as clients get it; see {@link GroupRow#forClients}. */
+    /** Returns the reduced state that is sent to clients. See {@link GroupRow#forClients}. */
     public CatalogueState forClients() {
         Rows rows = Rows.EMPTY.with(
                 List.of(), groups.values().stream().map(GroupRow::forClients).toList());
@@ -117,7 +127,7 @@ public record CatalogueState(
     }
 
     /**
-     * The same for a name that an operator has given.
+     * Returns the group with a name that an operator has given.
      *
      * @throws IllegalArgumentException if there is no such group
      */
@@ -130,35 +140,41 @@ public record CatalogueState(
         return row;
     }
 
-    /** The group with a name, or the first shard of the set with that name; null if there is neither. */
+    /**
+     * Returns the group with the given name, or the first shard of the shard set with that name, or null if there is
+     * neither.
+     */
     public @Nullable GroupRow first(String name) {
         return groups.get(shards.containsKey(name) ? GroupNames.shard(name, 0) : name);
     }
 
-    /** The group with a name, or all shards of the set with that name. */
+    /** Returns the group with the given name, or all shards of the shard set with that name. */
     public List<GroupRow> all(String name) {
         return GroupNames.ofSet(name, shards.getOrDefault(name, 0)).stream()
                 .flatMap(group -> Stream.ofNullable(groups.get(group)))
                 .toList();
     }
 
-    /** The state without some rows, for a plan that replaces them. */
+    /** Returns a copy of this state without the given groups, for planning their replacements. */
     public CatalogueState without(List<GroupRow> rows) {
         return new CatalogueState(hosts, groups.with(rows, List.of()), shards, nextGroup, nextKey, paused, deletions);
     }
 
-    /** How many groups have ever been deleted. */
+    /** Returns the number of groups that have ever been deleted. */
     public long deleted() {
         return nextGroup - 1 - groups.size();
     }
 
-    /** Whether a declaration of this name still has to be logged: to create its groups, or to protect those that were created. */
+    /**
+     * Returns whether a declaration of this name still has to be logged, either to create its groups or to mark groups
+     * that were created at run time as declared.
+     */
     public boolean awaitsDeclaration(String name) {
         GroupRow first = first(name);
         return first == null ? !deletions.declared().contains(name) : first.created();
     }
 
-    /** Why so many groups cannot be added; null if they can. */
+    /** Returns the reason why the given number of groups cannot be added, or null if there is enough capacity. */
     public @Nullable String lackOfRoom(long added) {
         int existing = groups.size() + deletions.pending().size();
         return existing + added <= MAX_GROUPS
@@ -167,12 +183,15 @@ public record CatalogueState(
                         + "; delete some, or use a second cluster";
     }
 
-    /** Whether a group or a set of shards has this name. */
+    /** Returns whether a group or a shard set has the given name. */
     public boolean has(String name) {
         return groups.containsKey(name) || shards.containsKey(name);
     }
 
-    /** Why a declaration contradicts what exists under its name; null if it agrees, or nothing exists. */
+    /**
+     * Returns a description of how a declaration conflicts with the existing group or shard set of that name, or null
+     * if there is no conflict.
+     */
     public @Nullable String conflict(Declaration declared) {
         String name = declared.name();
         int count = shards.getOrDefault(name, 0);
@@ -251,7 +270,7 @@ public record CatalogueState(
         }
     }
 
-    /** The same rows with other voters, for planning ahead. */
+    /** Returns a copy of this state with different voters, for planning ahead of a membership change. */
     public CatalogueState withHosts(List<Long> voters) {
         return new CatalogueState(
                 voters.stream().sorted().toList(), groups, shards, nextGroup, nextKey, paused, deletions);

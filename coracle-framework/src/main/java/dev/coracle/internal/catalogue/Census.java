@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts over all rows of the catalogue. Immutable.
+ * Per-host counts of the replicas and leaders in the catalogue. Immutable.
  *
- * @param replicas by host, including those that leave
- * @param staying the replicas that do not leave
- * @param leaders how many groups each host should lead
- * @param assigned the groups that run on only some of the hosts
+ * @param replicas the number of replicas on each host, including those that are leaving
+ * @param staying the number of replicas that are not leaving, by host and group type
+ * @param leaders the number of groups that each host should lead
+ * @param assigned the number of groups that run on only some of the hosts
  */
 public record Census(
         Map<Long, Integer> replicas, Map<Share, Integer> staying, Map<Long, Integer> leaders, int assigned) {
     static final Census EMPTY = new Census(Map.of(), Map.of(), Map.of(), 0);
 
-    /** The replicas of one type on one host. */
+    /** The key under which the replicas of one group type on one host are counted. */
     public record Share(long host, String type) {}
 
     public int replicasOn(long host) {
@@ -29,7 +29,10 @@ public record Census(
         return new Census(next.replicas, next.staying, next.leaders, assigned + difference);
     }
 
-    /** Returns the change in the number of assigned groups. */
+    /**
+     * Adds the given rows to the counts, or subtracts them if {@code sign} is -1. Returns the change in the number of
+     * groups that run on only some of the hosts.
+     */
     private int count(List<GroupRow> rows, int sign) {
         int difference = 0;
         for (GroupRow row : rows) {

@@ -6,10 +6,10 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * A group, or a set of shards, that an application wants to exist.
+ * A group or shard set that the application has declared should exist.
  *
  * @param shards the number of shards, or 0 for a single group
- * @param since the application's version that every host needs before the groups are created; 0 for any
+ * @param since the application version that every host must have before the groups are created, or 0 for any
  */
 public record Declaration(String name, int shards, GroupTraits traits, int since) {
     public Declaration {
@@ -22,7 +22,7 @@ public record Declaration(String name, int shards, GroupTraits traits, int since
         }
     }
 
-    /** The names of the declared groups. */
+    /** Returns the names of the declared groups. */
     public List<String> groupNames() {
         return GroupNames.ofSet(name, shards);
     }

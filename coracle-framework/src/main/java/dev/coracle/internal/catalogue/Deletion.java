@@ -6,11 +6,12 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * A deleted group whose replicas may still be a majority. Their hosts might be cut off, and go on acknowledging commands.
+ * A deleted group whose remaining replicas may still form a majority. Their hosts might be partitioned from the root
+ * group, and keep acknowledging commands.
  *
- * @param row the group's last row
- * @param awaited the hosts that have neither stopped their replica nor been removed, ascending
- * @param voters the fewest staying voters that a stopped replica has known; 0 if none has told
+ * @param row the group's last row in the catalogue
+ * @param awaited the hosts that have neither stopped their replica nor been removed, in ascending order
+ * @param voters the lowest number of non-leaving voters that a stopped replica has reported, or 0 if none has reported
  */
 public record Deletion(GroupRow row, List<Long> awaited, int voters) {
     public Deletion {
@@ -21,12 +22,15 @@ public record Deletion(GroupRow row, List<Long> awaited, int voters) {
         return new Deletion(row, row.hosts(), 0);
     }
 
-    /** How many of a configuration's voters stay. A later configuration has them too, since only leaving ones are removed. */
+    /**
+     * Returns how many of a configuration's voters are not leaving. Any later configuration also includes those voters,
+     * because only leaving replicas are removed.
+     */
     public int staying(List<Long> configured) {
         return (int) row.staying().stream().filter(configured::contains).count();
     }
 
-    /** Why the group's name is not free. */
+    /** Returns an error message that explains why the group's name cannot be reused yet. */
     public String describe() {
         return "the deleted group \"" + row.name() + "\" may still run on the hosts " + awaited
                 + ", so its name is not free; start them, or remove them as lost";
@@ -39,7 +43,10 @@ public record Deletion(GroupRow row, List<Long> awaited, int voters) {
                 voters == 0 || reported == 0 ? Math.max(voters, reported) : Math.min(voters, reported));
     }
 
-    /** Whether the awaited replicas are too few to commit, even if a leader with an older row has removed one more voter. */
+    /**
+     * Returns whether the replicas that may still be running are too few to commit, even if a leader with an outdated
+     * row has removed one more voter.
+     */
     boolean isComplete() {
         return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;
     }

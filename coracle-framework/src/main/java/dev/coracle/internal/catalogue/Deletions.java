@@ -12,17 +12,21 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * What the catalogue keeps of deleted groups. Neither collection is ever changed.
+ * The catalogue's records of deleted groups. Neither collection is ever modified.
  *
- * @param pending by the name of the group. No new group gets such a name
- * @param declared the names of the deleted groups and sets that a builder had declared. A declaration does not bring them back
+ * @param pending the deletions that are not complete yet, by group name; these names cannot be reused
+ * @param declared the names of deleted groups and shard sets that a builder had declared; a declaration does not
+ *     recreate them
  */
 public record Deletions(SortedMap<String, Deletion> pending, SortedSet<String> declared) {
     static final Deletions NONE = new Deletions(Collections.emptySortedMap(), Collections.emptySortedSet());
 
-    /** The hosts for which the deletion of a group or of a set of shards waits; empty if the name is free. */
+    /**
+     * Returns the hosts for which the deletion of a group or shard set is waiting, or an empty list if the name is
+     * free.
+     */
     public List<Long> awaited(String name) {
-        // The digit 0 follows the slash.
+        // '0' follows '/' in ASCII, so this range holds exactly the shards of the set.
         return Stream.concat(
                         Stream.ofNullable(pending.get(name)), pending.subMap(name + "/", name + "0").values().stream())
                 .flatMap(deletion -> deletion.awaited().stream())
@@ -35,7 +39,7 @@ public record Deletions(SortedMap<String, Deletion> pending, SortedSet<String> d
         return pending.isEmpty() && declared.isEmpty();
     }
 
-    /** Adds or replaces deletions, and forgets those that are complete. */
+    /** Returns a copy with the given deletions added or replaced, and with completed deletions removed. */
     Deletions with(List<Deletion> changed) {
         SortedMap<String, Deletion> next = new TreeMap<>(pending);
         changed.forEach(deletion -> next.put(deletion.row().name(), deletion));

@@ -6,11 +6,12 @@ import dev.coracle.internal.bytes.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins a group anew with one replica. A group that exists keeps its id, and its other replicas are dropped.
+ * Describes how one group starts over from a single replica after a restore or recovery. An existing group keeps its
+ * ID, and its other replicas are dropped.
  *
- * @param replaced the cluster id of the group that has the name; 0 if none has
- * @param memberId that of the replica. Its upper half must be above the group's additions
- * @param replicas how many the group is to get; 0 for one on every voter
+ * @param replaced the cluster ID of the existing group with this name, or 0 if there is none
+ * @param memberId the replica's member ID, whose upper 32 bits must exceed the group's count of added replicas
+ * @param replicas the number of replicas that the group should get, or 0 for one on every voter
  */
 public record Founding(String group, long replaced, long clusterId, long memberId, Seed seed, int replicas) {
     public Founding {
@@ -30,7 +31,7 @@ public record Founding(String group, long replaced, long clusterId, long memberI
         return (int) (memberId >>> Integer.SIZE);
     }
 
-    /** Whether the group is still as it was when this was planned. */
+    /** Returns whether the group is still in the state for which this restore or recovery was planned. */
     public boolean fits(@Nullable GroupRow row) {
         if (row == null) {
             return replaced == 0;

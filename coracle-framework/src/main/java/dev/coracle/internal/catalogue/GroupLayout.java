@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Where a group is to run. Its replicas on all other hosts leave.
+ * The hosts on which a group should run. The group's replicas on all other hosts are to be removed.
  *
- * @param hosts ascending. They include the assignment's leader, and its target if it has one
+ * @param hosts the host IDs in ascending order, including the assignment's leader and its move target, if any
  */
 public record GroupLayout(List<Long> hosts, Assignment assignment) {
     public GroupLayout {

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** The names of groups, of sets of shards and of types. They are safe in file names, URLs and log lines. */
+/**
+ * Validates and parses the names of groups, shard sets and group types. Valid names are safe to use in file names, URLs
+ * and log messages.
+ */
 public final class GroupNames {
     private static final int MAX_CHARS = 100;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
@@ -14,9 +17,9 @@ public final class GroupNames {
     private GroupNames() {}
 
     /**
-     * Returns a name that an application has chosen.
+     * Validates a name that an application has chosen, and returns it.
      *
-     * @throws IllegalArgumentException if it is invalid
+     * @throws IllegalArgumentException if the name is invalid
      */
     public static String require(String field, String name) {
         if (name.length() > MAX_CHARS || !NAME.matcher(name).matches()) {
@@ -27,12 +30,14 @@ public final class GroupNames {
         return name;
     }
 
-    /** The name of the group that is one shard of a set. No application can choose such a name. */
+    /**
+     * Returns the group name of one shard, such as {@code carts/7}. Applications cannot choose such names themselves.
+     */
     public static String shard(String set, int number) {
         return set + "/" + number;
     }
 
-    /** The groups of a set with so many shards; with 0, the single group of that name. */
+    /** Returns the group names of a shard set. If {@code shards} is 0, returns just the given name. */
     public static List<String> ofSet(String name, int shards) {
         return shards == 0
                 ? List.of(name)
@@ -41,24 +46,24 @@ public final class GroupNames {
                         .toList();
     }
 
-    /** The error of a client whose group is gone. */
+    /** Returns the error message for a client whose group has been deleted. */
     public static String deleted(String group) {
         return "the group \"" + group + "\" was deleted. If one of its name is created again, ask for a new client";
     }
 
-    /** The name of a shard's set, or that of any other group itself. */
+    /** Returns the name of a shard's set, or the group's own name if it is not a shard. */
     public static String setOf(String group) {
         int slash = group.indexOf('/');
         return slash < 0 ? group : group.substring(0, slash);
     }
 
-    /** The number of a shard; 0 for any other group. */
+    /** Returns a shard's number, or 0 if the group is not a shard. */
     public static int numberOf(String group) {
         int slash = group.indexOf('/');
         return slash < 0 ? 0 : Integer.parseInt(group.substring(slash + 1));
     }
 
-    /** Whether a text is a valid name of a group, which may be a shard. */
+    /** Returns whether a string is a valid name for a group or a shard. */
     public static boolean isGroup(String text) {
         return setOf(text).length() <= MAX_CHARS && GROUP.matcher(text).matches();
     }

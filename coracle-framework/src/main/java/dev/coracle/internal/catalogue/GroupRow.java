@@ -8,16 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group in the catalogue. Its id, its name and its traits never change, and its cluster id only by a {@link Founding}.
+ * One group's record in the catalogue. The group's ID, name and traits never change. Its cluster ID changes only
+ * through a restore or recovery ({@link Founding}).
  *
- * @param id counts the groups from 1, in the order of their creation
- * @param firstMembers the voters of the group's first entries, ascending. Only these replicas may write those entries
- *     themselves. Empty if the group began with a snapshot
- * @param additions how many replicas were placed after the creation
- * @param replicas at most one on each host, ascending by host
- * @param assignment null if the group has a replica on each voter of the root group
- * @param created whether it was created at run time, and no builder has ever declared its name
- * @param seed null unless one of the replicas is the one from which it was restored or recovered
+ * @param id the group's ID, assigned from 1 in order of creation
+ * @param firstMembers the initial voters in ascending order, which alone may write the group's bootstrap entries; empty
+ *     if the group started from a snapshot
+ * @param additions the number of replicas that have been added since the group was created
+ * @param replicas the replicas, at most one per host, sorted by host ID
+ * @param assignment the placement decisions, or null if the group has a replica on every voter of the root group
+ * @param created whether the group was created at run time and no builder has ever declared its name
+ * @param seed the replica from which the group was restored or recovered, or null if there is no such replica
  */
 public record GroupRow(
         long id,
@@ -30,7 +31,7 @@ public record GroupRow(
         @Nullable Assignment assignment,
         boolean created,
         @Nullable Seed seed) {
-    // The bits of a row's first byte.
+    // The flag bits in the first byte of an encoded row.
     private static final int ASSIGNED = 1;
     private static final int CREATED = 2;
     private static final int SEEDED = 4;
@@ -48,7 +49,7 @@ public record GroupRow(
         }
     }
 
-    /** A group on every voter. */
+    /** Creates the row of a group that has a replica on every voter. */
     public GroupRow(
             long id,
             String name,
@@ -60,7 +61,7 @@ public record GroupRow(
         this(id, name, traits, clusterId, firstMembers, additions, replicas, null, false, null);
     }
 
-    /** The replica on a host, or null if it has none. */
+    /** Returns the group's replica on a host, or null if that host has none. */
     public @Nullable ReplicaRow replicaOn(long host) {
         return replicas.stream()
                 .filter(replica -> replica.host() == host)
@@ -68,33 +69,36 @@ public record GroupRow(
                 .orElse(null);
     }
 
-    /** Null unless the group was restored or recovered from this replica. */
+    /** Returns the group's seed if the group was restored or recovered from the given replica, and null otherwise. */
     public @Nullable Seed seedOf(ReplicaRow replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;
     }
 
-    /** Whether a host has a replica, or gets one as soon as it votes. */
+    /** Returns whether a host has a replica of this group, or will get one as soon as it becomes a voter. */
     public boolean concerns(long host) {
         return assignment == null || replicaOn(host) != null;
     }
 
-    /** The host that the move in progress adds; 0 if there is none. */
+    /** Returns the ID of the host to which a replica is being moved, or 0 if no move is in progress. */
     public long target() {
         return assignment == null ? 0 : assignment.target();
     }
 
-    /** Whether a host's replica is being moved there or away. */
+    /** Returns whether a replica is being moved to or from the given host. */
     public boolean isMoving(long host) {
         ReplicaRow replica = assignment == null ? null : replicaOn(host);
         return replica != null && (replica.leaving() || host == target());
     }
 
-    /** The hosts of all replicas, ascending. */
+    /** Returns the IDs of the hosts of all replicas, in ascending order. */
     public List<Long> hosts() {
         return replicas.stream().map(ReplicaRow::host).toList();
     }
 
-    /** The hosts whose replicas leave, or those whose replicas stay, ascending. */
+    /**
+     * Returns the hosts whose replicas are leaving or, if {@code leaving} is false, those whose replicas are staying,
+     * in ascending order.
+     */
     public List<Long> hosts(boolean leaving) {
         return replicas.stream()
                 .filter(replica -> replica.leaving() == leaving)
@@ -102,7 +106,7 @@ public record GroupRow(
                 .toList();
     }
 
-    /** The member ids of the replicas that are not leaving, ascending by host. */
+    /** Returns the member IDs of the replicas that are not leaving, sorted by host ID. */
     public List<Long> staying() {
         return replicas.stream()
                 .filter(replica -> !replica.leaving())
@@ -111,8 +115,9 @@ public record GroupRow(
     }
 
     /**
-     * The staying members in the order in which they should lead. Groups take turns, so each host comes first equally often,
-     * and the groups of one host have their second choices spread evenly too. An assignment chooses the first itself.
+     * Returns the non-leaving members in order of preference for leadership. The order rotates with the group ID, so
+     * that first choices, and the second choices for any one host's groups, are spread evenly across the hosts. If the
+     * group has an assignment, the assigned leader comes first.
      */
     public List<Long> leaderOrder() {
         List<Long> remaining = new ArrayList<>(staying());
@@ -129,13 +134,16 @@ public record GroupRow(
         return List.copyOf(order);
     }
 
-    /** The host that should lead; 0 if all replicas leave. */
+    /** Returns the ID of the host that should lead the group, or 0 if all replicas are leaving. */
     public long leaderHost() {
         List<Long> order = leaderOrder();
         return order.isEmpty() ? 0 : ReplicaRow.hostOf(order.get(0));
     }
 
-    /** Like {@link ReplicaRow#namingHosts}, and also for the bare ids of this group's members, as in a list. */
+    /**
+     * Replaces member IDs in a message with host IDs, like {@link ReplicaRow#namingHosts}. Also replaces this group's
+     * member IDs where they appear as bare numbers, for example in a list.
+     */
     public String namingHosts(String text) {
         String named = ReplicaRow.namingHosts(text);
         for (ReplicaRow replica : replicas) {
@@ -156,12 +164,15 @@ public record GroupRow(
         return new GroupRow(id, name, traits, clusterId, firstMembers, additions, replicas, assignment, false, seed);
     }
 
-    /** The row as clients get it. They need only the replicas, and those of release a5da3a54 can read nothing more. */
+    /**
+     * Returns the reduced row that is sent to clients. Clients need only the replicas, and those of release a5da3a54
+     * cannot read the other fields.
+     */
     public GroupRow forClients() {
         return new GroupRow(id, name, traits, clusterId, firstMembers, additions, replicas);
     }
 
-    /** Encodes the row, for a snapshot or a reply. */
+    /** Encodes this row for a snapshot or a response. */
     public void write(ByteWriter out) {
         int flags = (assignment == null ? 0 : ASSIGNED) | (created ? CREATED : 0) | (seed == null ? 0 : SEEDED);
         traits.write(out.int8(flags).int64(id).text(name));
@@ -208,7 +219,7 @@ public record GroupRow(
         }
     }
 
-    /** Whether it was restored into running hosts, or recovered. */
+    /** Returns whether the group was restored into a running cluster, or recovered. */
     public boolean isRestored() {
         return firstMembers.isEmpty();
     }

@@ -7,18 +7,21 @@ import dev.coracle.internal.bytes.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group runs. Fixed when the group is created.
+ * The properties of a group that are fixed when it is created.
  *
- * @param type the name of its type
- * @param kind see {@link Kinds}
- * @param onDisk whether its state machine is on disk
+ * @param type the name of the group's type
+ * @param kind the kind of application that the group runs; see {@link Kinds}
+ * @param onDisk whether the group's state machine is disk-based
  */
 public record GroupTraits(String type, String kind, boolean onDisk) {
     public GroupTraits {
         GroupNames.require("type", type);
     }
 
-    /** Why a group with these traits cannot be run with others, as the end of a sentence; null if it can. */
+    /**
+     * Returns how the declared traits conflict with these, worded to follow the group's name in an error message.
+     * Returns null if there is no conflict.
+     */
     public @Nullable String conflict(GroupTraits declared) {
         if (!type.equals(declared.type)) {
             return "has the type \"" + type + "\", and is declared with \"" + declared.type + "\"";
@@ -31,7 +34,10 @@ public record GroupTraits(String type, String kind, boolean onDisk) {
                 : "has its state machine " + place() + ", and is declared with one " + declared.place();
     }
 
-    /** A further sentence for a {@link #conflict}, if there is a way to the declared traits; otherwise empty. */
+    /**
+     * Returns advice to append to a {@link #conflict} message if the group can be migrated to the declared traits, and
+     * otherwise an empty string.
+     */
     String adviceFor(GroupTraits declared) {
         return !onDisk && declared.onDisk && type.equals(declared.type)
                 ? ". To move it to the disk, take a backup, start a new cluster that declares it on disk, and run"

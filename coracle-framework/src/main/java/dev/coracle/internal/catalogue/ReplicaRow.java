@@ -7,25 +7,29 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.regex.Pattern;
 
 /**
- * A replica that the catalogue has placed on a host.
+ * One replica that the catalogue has placed on a host.
  *
- * @param memberId its id in the group: the number of the group's additions up to its own, and in the lower half its host's id
- * @param key its key in the host's log. No other replica has had it, except the survivor from which a group was recovered
- * @param leaving whether the group is to remove it. Its host runs it until the catalogue has forgotten it
+ * @param memberId the replica's member ID, whose lower 32 bits are the host ID and whose upper 32 bits count the
+ *     replicas added to the group up to this one
+ * @param key the key of the replica's data in the host's shared log; never reused, except that a recovered group keeps
+ *     the survivor's key
+ * @param leaving whether the group is to remove the replica; the host keeps running it until the catalogue drops it
  */
 public record ReplicaRow(long memberId, long key, boolean leaving) {
-    /** The highest id of a host. */
+    /** The highest valid host ID. */
     public static final long MAX_HOST_ID = 0xffff_ffffL;
 
-    /** As {@code Ids.nameOf} writes the id of a replica that was added after its group's creation. */
+    /** Matches the name that {@code Ids.nameOf} produces for a replica that was added after its group's creation. */
     private static final Pattern MEMBER = Pattern.compile("\\bnode (\\d{10,18})\\b");
 
-    /** Replaces the members in a text about a hosted group by their hosts, which are what operators know. */
+    /**
+     * Replaces the member IDs in a message about a hosted group with host IDs, which are the IDs that operators know.
+     */
     public static String namingHosts(String text) {
         return MEMBER.matcher(text).replaceAll(member -> Ids.nameOf(hostOf(Long.parseLong(member.group(1)))));
     }
 
-    /** The id of the host of a member. */
+    /** Returns the host ID that is part of a member ID. */
     public static long hostOf(long memberId) {
         return memberId & MAX_HOST_ID;
     }

@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of the catalogue by name. Immutable. A changed copy shares most of its buckets with the original, so neither a change
- * nor the search for one visits all rows. Iteration does, in the order of the names.
+ * An immutable map of the catalogue's groups by name. A modified copy shares most of its hash buckets with the
+ * original, so neither making a change nor finding the changes visits all groups. Iteration visits all groups in name
+ * order.
  */
 public final class Rows extends AbstractMap<String, GroupRow> {
     private static final int BUCKETS = 256;
@@ -28,7 +29,7 @@ public final class Rows extends AbstractMap<String, GroupRow> {
     private final int size;
     private final Census census;
 
-    /** Null until the first iteration. */
+    /** The groups sorted by name. Computed at the first iteration, and null until then. */
     private volatile @Nullable Map<String, GroupRow> sorted;
 
     private Rows(List<Map<String, GroupRow>> buckets, int size, Census census) {
@@ -37,7 +38,10 @@ public final class Rows extends AbstractMap<String, GroupRow> {
         this.census = census;
     }
 
-    /** A copy without some rows, and with others that are new or replace those of their names. */
+    /**
+     * Returns a copy without the {@code deleted} rows, in which the {@code put} rows are added or replace the rows with
+     * the same names.
+     */
     Rows with(Collection<GroupRow> deleted, Collection<GroupRow> put) {
         List<Map<String, GroupRow>> next = new ArrayList<>(buckets);
         List<GroupRow> removed = new ArrayList<>();
@@ -60,7 +64,9 @@ public final class Rows extends AbstractMap<String, GroupRow> {
         return Math.floorMod(name.hashCode(), BUCKETS);
     }
 
-    /** The names whose rows were added, changed or deleted since an earlier version, in their order. */
+    /**
+     * Returns the sorted names of the groups that were added, changed or deleted since an earlier version of this map.
+     */
     @SuppressWarnings("ReferenceEquality") // A shared bucket needs no comparison.
     public Set<String> changedSince(Rows earlier) {
         Set<String> names = new TreeSet<>();

@@ -5,9 +5,11 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * The replica whose log a restored or recovered group begins with. It must never start without that log.
+ * Identifies the replica whose log a restored or recovered group starts from. That replica must never start without its
+ * log.
  *
- * @param term of a recovery: the replica first logs in this term that it is the only member. 0 if its log says so already
+ * @param term for a recovery, the term in which the replica must first log that it is the only member; 0 if its log
+ *     already says so
  */
 public record Seed(long key, long term) {
 

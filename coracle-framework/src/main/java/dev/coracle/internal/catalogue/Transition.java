@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the next state of the catalogue from one entry. Every host must derive the same, in every version, so these rules are a
- * part of the log's format. Used once.
+ * Computes the catalogue's next state from one log entry. Every host in every version must compute the same state, so
+ * these rules are part of the log format. An instance is used once.
  */
 final class Transition {
     private final Rows before;
@@ -46,7 +46,10 @@ final class Transition {
         deletions = state.deletions();
     }
 
-    /** Creates the groups of declarations whose names are free, and marks some that exist as declared. */
+    /**
+     * Creates the groups of the {@code missing} declarations, and marks the existing {@code adopted} groups as
+     * declared.
+     */
     CatalogueState declare(
             List<Declaration> missing, long seed, Map<String, GroupLayout> layouts, List<GroupRow> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
@@ -56,7 +59,10 @@ final class Transition {
         return state();
     }
 
-    /** The seed is random, which keeps the cluster ids apart without a look at all rows. */
+    /**
+     * Creates groups at run time. Their cluster IDs are not checked against those of existing groups, because the
+     * random seed makes a collision negligible.
+     */
     CatalogueState create(Create command) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
         for (Declaration declared : command.declare().declarations()) {
@@ -65,14 +71,19 @@ final class Transition {
         return state();
     }
 
-    /** Returns whether no builder has ever declared the name. */
+    /**
+     * Removes a name from the list of deleted declarations, and returns true if no builder has ever declared that name.
+     */
     private boolean takeName(Declaration declared) {
         boolean isNew = !deletions.declared().contains(declared.name());
         deletions = deletions.withDeclared(declared.name(), false);
         return isNew;
     }
 
-    /** Gives each group a first member on each host, unless it is arranged. */
+    /**
+     * Adds the groups of one declaration. Each group gets an initial member on every host in its layout, or on all
+     * hosts if it has no layout.
+     */
     private void add(
             Declaration declared, long seed, Map<String, GroupLayout> layouts, Set<Long> clusterIds, boolean created) {
         setShards(declared.name(), declared.shards());
@@ -129,7 +140,7 @@ final class Transition {
     }
 
     CatalogueState found(Found command) {
-        // The rows of new groups have no replicas until their foundings.
+        // Add new groups without replicas first. Their foundings then add the replicas.
         for (Declaration declared : command.declarations()) {
             boolean created = takeName(declared);
             setShards(declared.name(), declared.shards());
@@ -202,7 +213,10 @@ final class Transition {
         return state();
     }
 
-    /** The row without the forgotten replicas, with one on each wanted host, and with all others leaving. */
+    /**
+     * Returns a copy of a row with a replica on each wanted host. Replicas on other hosts are marked as leaving, and
+     * those with the forgotten keys are dropped.
+     */
     private GroupRow placed(GroupRow row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable Assignment assignment) {
         List<ReplicaRow> replicas = new ArrayList<>();
         List<Long> emptyHosts = new ArrayList<>(wanted);

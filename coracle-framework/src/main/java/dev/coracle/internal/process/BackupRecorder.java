@@ -28,15 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the time of the last backup. It is not in the log, so that it needs neither a majority nor a level.
- * Each process keeps it in its directory, and the processes exchange it: after a backup, and while somebody reads it. Thread-safe.
+ * Tracks the time of the cluster's last backup. The time is not stored in the log, so recording it needs neither a
+ * quorum nor a new format level. Each process keeps the time in its data directory. The processes exchange it after a
+ * backup, and periodically while it is being read. Thread-safe.
  */
 final class BackupRecorder implements LastBackup {
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long EXCHANGE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A time that lies further ahead is ignored. Otherwise one wrong calendar would hide that backups have ceased. */
+    /**
+     * How far in the future a backup time may be before it is ignored. Otherwise one wrong wall clock could hide that
+     * backups have stopped.
+     */
     private static final long MAX_AHEAD_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private final DataDirectory directory;
@@ -46,11 +50,15 @@ final class BackupRecorder implements LastBackup {
     private final RequestTimer timer;
     private final Timing timing;
 
-    // Guarded by this.
+    // The following fields are guarded by this.
     private long knownMillis;
     private long nextExchangeNanos;
 
-    /** @param worker may wait for the disk */
+    /**
+     * Creates a recorder that starts with the time stored in the data directory.
+     *
+     * @param worker a worker thread that may block on disk I/O
+     */
     BackupRecorder(
             DataDirectory directory,
             Supplier<List<Member>> members,
@@ -98,7 +106,10 @@ final class BackupRecorder implements LastBackup {
         soon(CompletableFuture.allOf(learn(timing.clock().timeMillis()), exchange()), next);
     }
 
-    /** Both the request and the reply are a time in milliseconds, or 0 for none. Later versions may add bytes. */
+    /**
+     * Handles a {@code LAST_BACKUP} call. Both the request and the response are a time in milliseconds, or 0 for none.
+     * Later versions may append fields.
+     */
     void handle(ByteReader in, Responder responder) throws MalformedException {
         long millis = in.int64("timeMillis");
         Runnable reply = () -> responder.answer(encode(known()));
@@ -116,7 +127,10 @@ final class BackupRecorder implements LastBackup {
         var unused = work.whenComplete((done, failure) -> next.run());
     }
 
-    /** Fails if a member is down or older. */
+    /**
+     * Exchanges the last backup time with all other members. The future fails if a member is down or runs an older
+     * version.
+     */
     private CompletableFuture<?> exchange() {
         if (timer.isClosed() || directory.member().dialect() != Dialect.NATIVE) {
             return CompletableFuture.completedFuture(Done.DONE);

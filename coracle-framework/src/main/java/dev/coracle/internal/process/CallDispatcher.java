@@ -18,7 +18,7 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
 
-/** Answers the calls that concern the host, and passes all others to the group. */
+/** Handles the calls that concern the process as a whole, and passes all other calls to the root group. */
 final class CallDispatcher implements CallHandler {
     private final GroupCalls group;
     private final PeerAdmission admission;

@@ -22,7 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Prepares the data directory for a start: checks it against the settings, and stores a {@link NewMember} in an empty one. */
+/**
+ * Prepares the data directory at startup. An existing directory is checked against the settings, and an empty one is
+ * initialized by {@link NewMember}.
+ */
 final class DirectorySetup {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -43,7 +46,7 @@ final class DirectorySetup {
         newMember = new NewMember(settings, world, worker, directory, seeds, stopped);
     }
 
-    /** Returns the directory's cluster file, which is first created if the member is new. */
+    /** Returns the directory's cluster file, creating it first if the member is new. */
     ClusterFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterFile found = directory.file();
         if (found != null && wasRemoved(found)) {
@@ -87,7 +90,7 @@ final class DirectorySetup {
                     + " directory");
         }
         if (directory.holdsSnapshot() && !(settings.mode instanceof Settings.Mode.Join)) {
-            // The new cluster would delete it, and it may be the last copy of the state.
+            // Refuse to start: the new cluster would delete the snapshot, which may be the last copy of the state.
             throw new StorageException("there is a snapshot in " + directory.snapshots() + " and no file "
                     + ClusterFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
                     + " moved; otherwise move the snapshot elsewhere");
@@ -100,7 +103,10 @@ final class DirectorySetup {
         return file;
     }
 
-    /** With founders, a pod's settings cannot tell its first start from a return, so it has to ask. */
+    /**
+     * Asks the other members whether this member was removed. This is done only with the {@code founders} setting,
+     * where a pod has the same settings on its first start and on its return.
+     */
     private boolean wasRemoved(ClusterFile found) throws StartException {
         if (!(settings.mode instanceof Settings.Mode.Founders) || found.state() == ClusterFile.State.LEFT) {
             return false;
@@ -143,9 +149,9 @@ final class DirectorySetup {
     }
 
     /**
-     * Refuses to start a single-member cluster if the configured addresses belong to another cluster. A founder whose
-     * directory was emptied creates a second cluster if it cannot reach the first one. While it is alone, only these
-     * addresses show which cluster is meant.
+     * Refuses to start a single-member cluster if the configured addresses belong to a different cluster. A founder
+     * whose directory was emptied bootstraps a second cluster if it cannot reach the first. While that founder is
+     * alone, only the configured addresses show which cluster was intended.
      */
     private void requireSameCluster(ClusterFile found) throws StartException {
         boolean alone = found.peers().keySet().stream().allMatch(member -> member == found.id());

@@ -24,14 +24,14 @@ import dev.coracle.wal.WalOptions;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The storage of the root group: the data directory itself. */
+/** The storage of the root group, which uses the data directory itself. */
 record DirectoryStorage(
         Settings<?, ?, ?> settings, World world, DataDirectory directory, ShapeFile shape, Hosting hosting)
         implements GroupStorage {
     /** The capacity of an in-memory log, as a multiple of the size that the node retains. */
     private static final int MEMORY_CAPACITY_FACTOR = 4;
 
-    /** The allowance for entries in flight, which is added to the retained size. */
+    /** The allowance for in-flight entries, which is added to the retained size of an in-memory log. */
     private static final long IN_FLIGHT_BYTES = 64 << 20;
 
     private static final long MAX_BYTES = 1L << 50;
@@ -80,9 +80,9 @@ record DirectoryStorage(
                     known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
         }
         if (state == ClusterFile.State.JOINING && term == 0) {
-            // A node without a term keeps its snapshots, because its log may have been lost. This one has never been a
-            // member. A snapshot that names it is an unrecorded copy of a leader's, which takes the room for the next
-            // transfer. Any other was in the directory before it, and may be the last copy of a state.
+            // Delete only the snapshots that list this node, which has never been a member. Those are leftovers of an
+            // interrupted transfer from a leader, and take up space that the next transfer needs. Any other snapshot
+            // was in the directory before, and may be the last copy of some state.
             ClusterFile self = directory.member();
             stores.deleteSnapshotsNaming(self.id(), self.incarnation());
         }

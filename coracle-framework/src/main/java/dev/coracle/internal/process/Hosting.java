@@ -15,16 +15,19 @@ import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler;
 import org.jspecify.annotations.Nullable;
 
-/** What a process runs beside its root group. The defaults are those of a single member, which runs nothing else. */
+/**
+ * Hooks through which a process runs further groups in addition to its root group. The default methods suit a
+ * standalone member, which runs no other groups.
+ */
 public interface Hosting {
     Hosting SINGLE = new Hosting() {};
 
-    /** The root group's stores; null if it has the data directory to itself. */
+    /** Returns the root group's stores, or null if the root group has the data directory to itself. */
     default @Nullable Stores rootStores(StateMachine<?, ?> machine) {
         return null;
     }
 
-    /** The rules of the root group's leader in the native dialect. */
+    /** Returns the membership policy of the root group's leader in the native dialect. */
     default LeaderRules leaderRules() {
         return new NativeLeaderRules();
     }
@@ -34,23 +37,26 @@ public interface Hosting {
             GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, Endpoint network)
             throws StartException, StorageException {}
 
-    /** Returns the handler of the root group's calls. */
+    /** Returns the handler for calls to the root group, which may wrap the given default handler. */
     default CallHandler calls(CallHandler root) {
         return root;
     }
 
-    /** Called once the root group's node runs, before it joins. */
+    /** Called once the root group's node is running, before the node joins its cluster. */
     default void onNodeStarted() {}
 
-    /** Called on the root group's applier with each membership, before any other component gets it. */
+    /** Called on the root group's applier thread with each new membership, before any other component sees it. */
     default void onMembership(Membership current) {}
 
-    /** The state of the other groups. Not called before {@link #assemble}. */
+    /** Returns a view of the process's other groups. Not called before {@link #assemble}. */
     default HostedGroups groups() {
         return HostedGroups.NONE;
     }
 
-    /** Stops the other groups and waits for them. Called after the root group's node has ended, while the port is open. */
+    /**
+     * Stops the other groups and waits for them. Called after the root group's node has stopped, while the port is
+     * still open.
+     */
     default void stopGroups() {}
 
     /** Closes the files that the groups share, just before the directory is unlocked. */

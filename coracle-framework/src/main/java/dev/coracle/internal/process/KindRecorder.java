@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the kind in a data directory of an older version. A wrong kind would lock the directory's owner out, so the
- * member's own kind is not enough: the data that the directory had before this start must agree with it.
+ * Adds the cluster kind to a data directory that an older version wrote without one. A wrong kind would prevent the
+ * directory's real application from starting. The member's own kind is therefore recorded only if the data from before
+ * this start confirms it.
  */
 final class KindRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);

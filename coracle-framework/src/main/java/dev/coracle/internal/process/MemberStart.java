@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings an assembled member into its cluster: has the other initial members confirm its id if necessary, starts the
- * node, and joins if the member is new.
+ * Brings an assembled member into its cluster. If necessary, the other initial members first confirm the member's ID.
+ * Then the Raft node starts, and a new member joins the cluster.
  */
 final class MemberStart {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -79,7 +79,7 @@ final class MemberStart {
         this.onNodeStarted = onNodeStarted;
     }
 
-    /** Returns when the member participates, or is only waiting for other members. */
+    /** Starts the member, and returns when it participates in the cluster or is only waiting for other members. */
     void start(Settings<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
         ClusterFile file = directory.member();
         LOG.info(
@@ -99,7 +99,10 @@ final class MemberStart {
         }
     }
 
-    /** Starts an initial member once a majority of the others confirm its id. Waits for the first round only. */
+    /**
+     * Starts an initial member once a majority of the other initial members have confirmed its ID. Blocks only for the
+     * first round of calls, and then continues in the background.
+     */
     private void runConfirmed(ClusterFile file) throws StartException, StorageException {
         IdentityCheck check = IdentityCheck.begin(caller, worker, timing.clock(), file);
         node.delayedBy(check::progress);
@@ -111,7 +114,7 @@ final class MemberStart {
                 throw new CompletionException(e);
             }
         });
-        // A stop closes the worker, after which the round would never finish.
+        // Also wait for a stop, because a stop closes the worker, and the round would then never finish.
         Waits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
         nodeStart.requireRunning();
         if (check.confirmed().isDone()) {
@@ -153,8 +156,9 @@ final class MemberStart {
     }
 
     /**
-     * Asks the cluster to add this member, and waits until the change is applied locally. With founders there is no limit on
-     * the attempts, so each waits through {@code anyOf}, which takes its callbacks off the futures that outlive it.
+     * Asks the cluster to add this member, and waits until the change is applied locally. With the {@code founders}
+     * setting, the request is retried without limit. Each attempt therefore waits through {@code anyOf}, which removes
+     * its callbacks from long-lived futures and so avoids a leak.
      */
     private void join(Settings<?, ?, ?> settings, long firstDeadlineNanos) throws StartException, StorageException {
         long deadlineNanos = firstDeadlineNanos;
@@ -189,7 +193,10 @@ final class MemberStart {
         nodeStart.requireRunning();
     }
 
-    /** Whether the cluster has no leader, or its leader does not reach this member, whose name may not resolve yet. */
+    /**
+     * Returns whether a failed join is worth retrying: the cluster has no leader, or the leader cannot reach this
+     * member, whose host name may not resolve yet.
+     */
     private boolean isTemporary(StartException failure) {
         return !(failure.getCause() instanceof InterruptedException)
                 && (failure.kind() == StartException.Kind.UNREACHABLE
@@ -205,7 +212,7 @@ final class MemberStart {
                 .distinct()
                 .toList();
         CompletableFuture<Done> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
-        // The local log may show the change even if the reply was lost.
+        // Also watch the local log, which may show the change even if the response was lost.
         CompletableFuture<Object> first = CompletableFuture.anyOf(accepted, membershipApplied, lifecycle.stopped());
         var unused = first.thenAccept(outcome -> {
             if (outcome instanceof StopReason reason) {

@@ -9,7 +9,10 @@ import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.version.VersionFloor;
 
-/** Forwards each applied membership of the root group to the host's components and to the group. Runs on the applier thread. */
+/**
+ * Forwards each applied membership of the root group to the process's components and to the group's own observer. Runs
+ * on the applier thread.
+ */
 final class MembershipObserver {
     private final long id;
     private final Contacts contacts;

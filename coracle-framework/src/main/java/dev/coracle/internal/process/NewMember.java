@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives an empty directory its cluster and its id: founds a cluster or joins one, as the start mode says. */
+/**
+ * Determines the cluster and the member ID for an empty data directory, by bootstrapping a cluster or joining one
+ * according to the start mode.
+ */
 final class NewMember {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -60,7 +63,10 @@ final class NewMember {
         return settings.mode instanceof Settings.Mode.Founders ? foundOrJoin() : byMode(deadlineNanos);
     }
 
-    /** Waits until this directory can found a cluster with the others, or has an id in theirs. */
+    /**
+     * Waits until this process can bootstrap a cluster with the other founders, or has been given an ID in their
+     * existing cluster.
+     */
     private ClusterFile foundOrJoin() throws StartException, StorageException {
         try (ClusterSearch search = new ClusterSearch(settings, world, worker, directory, stopped)) {
             while (true) {
@@ -129,11 +135,15 @@ final class NewMember {
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
         ClusterFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
-        // So that no machine on the heap joins before the log requires checkpoints.
+        // Require checkpoints from the start, so that no member with an on-heap state machine joins before the log
+        // requires them.
         return settings.isOnDisk() ? founded.withFloor(Version.CHECKPOINTS) : founded;
     }
 
-    /** Several initial members must all derive the same id. A single founder must not repeat an earlier id. */
+    /**
+     * Returns the ID of a new cluster. Several initial members derive it from their shared settings, so that they all
+     * agree. A single founder chooses a random ID, so that it never reuses that of an earlier cluster.
+     */
     private long newClusterId(Dialect dialect, List<Member> first) {
         if (dialect != Dialect.NATIVE) {
             return clusterIdOf(List.of());
@@ -154,7 +164,8 @@ final class NewMember {
         }
         Ticket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
         if (!Kinds.mayShareCluster(settings.kind, ticket.kind())) {
-            // The member that relayed the request is older than its leader, or does not know the application's name.
+            // The relaying member did not check the kind, because it is older than its leader or does not know the
+            // application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs " + Kinds.describe(ticket.kind())
@@ -226,8 +237,8 @@ final class NewMember {
     }
 
     /**
-     * Derives a cluster id from a digest of the name and the members, so that members started with different lists
-     * never form one cluster. raft-rs's dialect uses only the name, because its tickets have no cluster id.
+     * Derives a cluster ID from a hash of the cluster name and the members, so that members started with different
+     * lists never form one cluster. raft-rs's dialect uses only the name, because its join tickets have no cluster ID.
      */
     private long clusterIdOf(List<Member> members) {
         StringBuilder text = new StringBuilder(settings.clusterName).append('\n');

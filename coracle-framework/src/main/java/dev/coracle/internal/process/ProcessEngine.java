@@ -81,9 +81,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles and starts what a process has once: the data directory, the port, the contacts with other hosts and the checks of
- * their identities and versions. All of that follows the membership of the <em>root group</em>, whose workers the host uses, and
- * with which it stops. Components get their collaborators here and never see the engine.
+ * Assembles and starts the components that exist once per process: the data directory, the port, the addresses of the
+ * other processes, and the checks of their identities and versions. These components follow the membership of the
+ * <em>root group</em>, use its worker threads, and stop with it. This class passes each component its collaborators, so
+ * no component references the engine.
  */
 public final class ProcessEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Settings<C, R, S> settings;
@@ -109,7 +110,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     private final NodeSlot node;
     private final GroupEngine<C, R, S> root;
 
-    /** Starts a host and its root group; see {@link MemberStart#start} for when this returns. */
+    /** Starts a process's components and its root group. See {@link MemberStart#start} for when this method returns. */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
             Settings<C, R, S> settings, World world) throws StartException, StorageException {
         return start(settings, world, Hosting.SINGLE);
@@ -131,7 +132,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                             settings, world, resources.worker, directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
             if (settings.mode instanceof Settings.Mode.Founders) {
-                // The wait for the founders has no limit, and must leave the join its time.
+                // Restart the deadline. The wait for the founders is unbounded, and must not use up the time for
+                // joining.
                 deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
             }
             settings.kind = Kinds.moreSpecific(settings.kind, file.kind());
@@ -164,7 +166,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
     }
 
-    /** Creates the root group's resources, which unlock the directory from now on. */
+    /** Creates the root group's resources, which from now on are responsible for unlocking the directory. */
     private static MemberResources newResources(
             Settings<?, ?, ?> settings, World world, DataDirectory directory, Hosting hosting) {
         try {
@@ -301,7 +303,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         network.set(bound);
         StopReason early = lifecycle.stopReason();
         if (early != null) {
-            // The shutdown may have passed the network before it was set.
+            // Close the network here, because the shutdown may have run before the network was set.
             bound.close();
             throw Waits.stoppedDuringStart(early);
         }
@@ -410,7 +412,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         return root;
     }
 
-    /** The host as its root group sees it. */
+    /** Provides the process's components to its root group. */
     private final class RootContext implements GroupContext {
         private final GroupIdentity identity;
         private final DialectRules dialect;

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The calls that a starting member makes to the addresses in its settings, before its port is open. Each waits for its replies. */
+/** The blocking calls that a starting member makes to its configured seed addresses before its own port is open. */
 final class SeedCalls {
     private static final Duration DIALECT_TIMEOUT = Duration.ofSeconds(3);
     private static final long DIALECT_RETRY_NANOS = 100_000_000;
@@ -46,8 +46,8 @@ final class SeedCalls {
     /**
      * Calls each address once, except this node's own.
      *
-     * @return the replies by address; the reply of a raftify node is empty
-     * @throws StartException if only clusters of another kind reply
+     * @return the responses by address; a raftify node's response is empty
+     * @throws StartException if only clusters of a different kind respond
      */
     Map<String, byte[]> callAll(List<String> addresses, CallKind kind, String clusterKind) throws StartException {
         Map<String, byte[]> replies = new LinkedHashMap<>();
@@ -81,7 +81,7 @@ final class SeedCalls {
         return replies;
     }
 
-    /** Detects the cluster's dialect from the first address that replies. */
+    /** Detects the cluster's dialect from the first address that responds. */
     Dialect dialectOf(List<String> addresses, long deadlineNanos) throws StartException {
         String lastError = "no request was sent";
         try (Caller caller = newCaller()) {
@@ -158,7 +158,7 @@ final class SeedCalls {
         }
     }
 
-    /** Asks the other members whether the owner of a directory has been removed. */
+    /** Asks the other members whether the member described by a cluster file has been removed. */
     boolean wasRemoved(ClusterFile found) throws StartException {
         List<String> others = settings.seedAddresses().stream()
                 .filter(address -> !address.equals(settings.ownAddress()))

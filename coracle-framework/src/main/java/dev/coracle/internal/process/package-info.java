@@ -1,5 +1,6 @@
 /**
- * Assembling and starting what a process has once, and bringing its root group into the cluster.
+ * Assembles and starts the components that exist once per process, and brings the process's root group into its
+ * cluster.
  *
  * <p>May use the API's values and interfaces, and the internal packages up to {@code member} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
