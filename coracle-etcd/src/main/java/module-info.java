@@ -1,4 +1,4 @@
-/** Serves etcd's v3 API from a member of a store. */
+/** Exposes a Coracle store through etcd's v3 API. */
 module dev.coracle.etcd {
     requires transitive dev.coracle.store;
     requires com.google.gson;

@@ -1,4 +1,4 @@
-/** Codecs of values that Jackson reads and writes. */
+/** Serialization of commands, results and states with Jackson. */
 module dev.coracle.jackson {
     requires transitive com.fasterxml.jackson.databind;
     requires transitive dev.coracle;

@@ -37,8 +37,8 @@ import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves etcd's v3 API from a member of a store, so that {@code etcdctl} and clients in any language share its keys and
- * locks.
+ * A server that exposes a store member through etcd's v3 API, so that {@code etcdctl} and etcd clients in any language
+ * can use the store's keys and locks.
  *
  * <pre>{@code
  * try (Store store = Store.start(member -> member.raftAddress(address).dataDirectory(data).members(three));
@@ -47,18 +47,19 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>It serves KV, Watch, Lease, Lock, Election, MemberList and Status. Other calls are answered with {@code UNIMPLEMENTED} and
- * the alternative. There are no users or roles: whoever can connect may read and change all keys.
+ * <p>The server implements KV, Watch, Lease, Lock, Election, MemberList and Status. Other calls fail with
+ * {@code UNIMPLEMENTED} and a message that names an alternative. There are no users or roles: any client that can
+ * connect may read and write all keys.
  *
- * <p>Each URL serves gRPC with its health service, etcd's JSON gateway below {@code /v3}, and {@code /version}, {@code /health},
- * {@code /livez}, {@code /readyz} and {@code /metrics}.
+ * <p>Each URL serves gRPC, including the gRPC health service, etcd's JSON gateway under {@code /v3}, and the endpoints
+ * {@code /version}, {@code /health}, {@code /livez}, {@code /readyz} and {@code /metrics}.
  */
 public final class EtcdServer implements AutoCloseable {
     private static final int READER_THREADS = 2;
     private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
     private static final Duration MAX_PROGRESS_INTERVAL = Duration.ofDays(365);
 
-    /** Collects the settings of a server. */
+    /** A builder for an {@link EtcdServer}. */
     public static final class Builder {
         private final List<URI> listenUrls;
         private List<URI> advertisedUrls = List.of();
@@ -75,23 +76,28 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         /**
-         * Where clients reach this server, as all members list it. By default where it listens, with the host of the member's
-         * address in place of {@code 0.0.0.0} or {@code [::]}.
+         * Sets the client URLs that the member list advertises for this server. The default is the listen URLs, with
+         * {@code 0.0.0.0} or {@code [::]} replaced by the host of the member's Raft address.
          *
-         * @throws IllegalArgumentException if one is not {@code http://host:port} or {@code https://host:port}
+         * @throws IllegalArgumentException if a URL does not have the form {@code http://host:port} or
+         *     {@code https://host:port}
          */
         public Builder advertise(String... urls) {
             advertisedUrls = ClientUrls.parse("advertised URL", List.of(urls));
             return this;
         }
 
-        /** Encrypts the {@code https} URLs, and admits only clients with a certificate of the files' authorities there. */
+        /**
+         * Enables mutual TLS on the {@code https} URLs. Clients must present a certificate signed by one of the
+         * authorities in the given files.
+         */
         public Builder tls(TlsFiles files) {
             return tls(files.server());
         }
 
         /**
-         * Encrypts the {@code https} URLs, and asks clients for no certificate. Whoever reaches them may read and change all keys.
+         * Enables TLS on the {@code https} URLs without client authentication. Any client that can reach them may read
+         * and write all keys.
          */
         public Builder tlsWithoutClientCertificates(TlsFiles files) {
             TlsServerCredentials mutual = (TlsServerCredentials) files.server();
@@ -100,33 +106,38 @@ public final class EtcdServer implements AutoCloseable {
                     .build());
         }
 
-        /** Encrypts the {@code https} URLs with other credentials. */
+        /** Enables TLS on the {@code https} URLs, using the given gRPC credentials. */
         public Builder tls(ServerCredentials credentials) {
             tls = Objects.requireNonNull(credentials, "credentials");
             return this;
         }
 
         /**
-         * What {@code /metrics} shows. By default only {@code etcd_server_has_leader} and {@code etcd_server_is_leader}.
+         * Sets the source of the {@code /metrics} endpoint. By default, the endpoint has only
+         * {@code etcd_server_has_leader} and {@code etcd_server_is_leader}.
          *
-         * @param scrape returns Prometheus's text format, as Micrometer's {@code PrometheusMeterRegistry::scrape} does
+         * @param scrape returns metrics in Prometheus's text format, such as Micrometer's
+         *     {@code PrometheusMeterRegistry::scrape}
          */
         public Builder metrics(Supplier<String> scrape) {
             metrics = Objects.requireNonNull(scrape, "scrape");
             return this;
         }
 
-        /** Whether {@code MoveLeader} is served, with which every client can choose the leader. By default it is not. */
+        /**
+         * Sets whether to serve {@code MoveLeader}, which lets any client transfer the leadership. The default is
+         * false.
+         */
         public Builder allowMoveLeader(boolean allowed) {
             allowMoveLeader = allowed;
             return this;
         }
 
         /**
-         * How often a watch that has asked for {@code progress_notify} is told the newest revision while it has no events. By default
-         * every 5 s.
+         * Sets how often an idle watch that requested {@code progress_notify} is sent the current revision. The default
+         * is 5 seconds.
          *
-         * @throws IllegalArgumentException unless it is from 100 ms to 365 days
+         * @throws IllegalArgumentException if the interval is not between 100 ms and 365 days
          */
         public Builder watchProgressNotifyInterval(Duration interval) {
             if (interval.compareTo(MIN_PROGRESS_INTERVAL) < 0 || interval.compareTo(MAX_PROGRESS_INTERVAL) > 0) {
@@ -137,33 +148,34 @@ public final class EtcdServer implements AutoCloseable {
             return this;
         }
 
-        /** For tests. */
+        /** Overrides the server's resource limits in tests. */
         Builder limits(Limits value) {
             limits = value;
             return this;
         }
 
-        /** For tests. */
+        /** Overrides the interval of the server's periodic tasks in tests. */
         Builder tick(Duration value) {
             tick = value;
             return this;
         }
 
-        /** For tests. */
+        /** Sets a test hook that runs before each processing step of a call. */
         Builder beforeStep(Runnable value) {
             beforeStep = value;
             return this;
         }
 
         /**
-         * Opens the ports. It does not wait for a leader. The server closes by itself when the member stops or the store
-         * is closed. So a host's replica that is restarted needs a new server.
+         * Starts the server and opens its ports, without waiting for a leader. The server closes automatically when the
+         * member stops or the store is closed. If a host's replica of the store is restarted, start a new server.
          *
-         * @param store one that {@link Store#start} or {@link Store.Builder#on} has returned
-         * @throws IOException if it cannot listen at one of the URLs
-         * @throws IllegalArgumentException if the store has no member, or TLS and the schemes of the URLs do not fit together
-         * @throws IllegalStateException if the application's gRPC libraries do not work together, or the store is on a host whose
-         *     replica does not run
+         * @param store a store returned by {@link Store#start} or {@link Store.Builder#on}
+         * @throws IOException if the server cannot listen on one of the URLs
+         * @throws IllegalArgumentException if the store is only a client, or the TLS settings do not match the URL
+         *     schemes
+         * @throws IllegalStateException if the application's gRPC libraries are incompatible with each other, or the
+         *     host's replica of the store is not running
          */
         public EtcdServer start(Store store) throws IOException {
             if (listenUrls.stream().anyMatch(ClientUrls::isEncrypted) != (tls != null)) {
@@ -200,10 +212,11 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /**
-     * Begins to configure a server.
+     * Returns a builder for a server that listens on the given URLs.
      *
-     * @param listenUrls each {@code http://host:port} or {@code https://host:port}; with port 0 the system chooses one
-     * @throws IllegalArgumentException if there is none, or one has another form
+     * @param listenUrls URLs of the form {@code http://host:port} or {@code https://host:port}; port 0 selects a free
+     *     port
+     * @throws IllegalArgumentException if no URL is given, or a URL has another form
      */
     public static Builder builder(String... listenUrls) {
         if (listenUrls.length == 0) {
@@ -232,7 +245,8 @@ public final class EtcdServer implements AutoCloseable {
                         : settings.advertisedUrls);
         ports.repeat(methods::tick, settings.tick);
         ports.repeat(advertiser::tick, settings.tick);
-        // Otherwise clients would stay with a member whose watches are silent for ever.
+        // Close the server when the member stops. Otherwise clients would stay connected to watches that never deliver
+        // events.
         var unused = backend.ended()
                 .thenRunAsync(
                         this::close,
@@ -261,19 +275,19 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /**
-     * Where it listens, with the ports that the system has chosen. For a host with an underscore, {@link URI} has only
-     * {@link URI#getAuthority}, and neither host nor port.
+     * Returns the URLs on which this server listens, with the ports that were actually bound. If a host name contains
+     * an underscore, use {@link URI#getAuthority}, because {@link URI} then reports neither host nor port.
      */
     public List<URI> urls() {
         return List.copyOf(urls);
     }
 
-    /** For tests: how many calls and streams have a place. */
+    /** Returns the number of admitted calls and streams. Used by tests. */
     int calls() {
         return methods.calls();
     }
 
-    /** Closes the ports and ends all calls, so that clients turn to other members. The store stays open. */
+    /** Closes the ports and ends all calls, so that clients fail over to other members. The store stays open. */
     @Override
     public synchronized void close() {
         backend.beginClosing();

@@ -1,4 +1,7 @@
-/** etcd's v3 gRPC API for a store, so that clients in any language share its keys and locks. Start with {@link dev.coracle.etcd.EtcdServer}. */
+/**
+ * A server for etcd's v3 gRPC API, through which clients in any language can use a store's keys and locks. Start with
+ * {@link dev.coracle.etcd.EtcdServer}.
+ */
 @NullMarked
 package dev.coracle.etcd;
 

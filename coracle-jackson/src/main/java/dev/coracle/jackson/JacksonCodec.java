@@ -13,39 +13,39 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * Values as JSON, or in the binary format of the mapper: {@code new CBORMapper()} and {@code new SmileMapper()} make shorter
- * bytes in less time.
+ * A codec that serializes values with Jackson, as JSON or in the mapper's binary format. {@code CBORMapper} and
+ * {@code SmileMapper} are faster and more compact than JSON.
  *
  * <pre>{@code
  * Codec<Command> commands = JacksonCodec.of(new ObjectMapper(), Command.class);
  * }</pre>
  *
- * <p>An interface with several implementations needs {@code @JsonTypeInfo} and {@code @JsonSubTypes}, as anywhere with
- * Jackson; {@link Codec#records} does without.
+ * <p>As usual with Jackson, an interface with several implementations needs {@code @JsonTypeInfo} and
+ * {@code @JsonSubTypes}. {@link Codec#records} needs no annotations.
  *
- * <h2>What replication needs</h2>
+ * <h2>Requirements for replication</h2>
  *
- * <p>Each member decodes the same bytes and must get the same value. So all members use mappers with the same settings and
- * modules, and
+ * <p>Every member must decode the same bytes to the same value. All members must therefore use mappers with the same
+ * settings and modules, and the types must follow these rules:
  *
  * <ul>
- *   <li>a value contains all that it says: no constructor or deserializer fills in the time, chance, or a setting of the
- *       machine, its time zone and language included;
- *   <li>collections have an order. Jackson makes a {@code HashSet} of a {@code Set}, which iterates over enums and other
- *       objects without a {@code hashCode} of their own in another order on each member: {@code @JsonDeserialize(as =
- *       LinkedHashSet.class)} keeps that of the bytes;
- *   <li>later versions read what earlier ones wrote, since logs and snapshots keep it. New properties are absent there, and
- *       {@code @JsonAlias} keeps old names readable.
+ *   <li>Decoding is deterministic. No constructor or deserializer may use the current time, random numbers, or machine
+ *       settings such as the time zone or locale.
+ *   <li>Collections have a defined order. Jackson decodes a {@code Set} as a {@code HashSet}, whose order differs
+ *       between members for enums and other objects with an identity hash code. Use
+ *       {@code @JsonDeserialize(as = LinkedHashSet.class)} to keep the encoded order.
+ *   <li>Later versions can read what earlier versions wrote to logs and snapshots. New properties are absent in old
+ *       data, and {@code @JsonAlias} keeps old names readable.
  * </ul>
  *
- * <p>A property that the type does not know is refused, whatever the mapper says: a later version wrote it, and a member
- * that left it out would go on with another state than the others. {@code @JsonIgnoreProperties} at a type allows it there.
- * The caller of a command or a query passes over the unknown properties of its result.
+ * <p>Unknown properties are rejected regardless of the mapper's settings, because a member that ignored a newer
+ * version's property would diverge from the others. Annotate a type with {@code @JsonIgnoreProperties} to allow them.
+ * Unknown properties in the result of a command or query are always ignored.
  *
- * <p>Jackson can write some types that it cannot read, and a command that no member can read would stop them all. So {@link
- * #encode} reads what it wrote, and refuses the value if that fails.
+ * <p>Jackson can write some values that it cannot read, and an unreadable command would stop every member.
+ * {@link #encode} therefore reads its output back, and rejects the value if that fails.
  *
- * @param <T> the values
+ * @param <T> the type of the values
  */
 public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForResults<T> {
     private final JavaType type;
@@ -63,12 +63,15 @@ public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForRe
         lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
-    /** A codec with the settings that the mapper has now. */
+    /** Returns a codec for the given class, using the mapper's current settings. */
     public static <T> JacksonCodec<T> of(ObjectMapper mapper, Class<T> type) {
         return new JacksonCodec<>(mapper, mapper.constructType(Objects.requireNonNull(type, "type")));
     }
 
-    /** A codec of a generic type, {@code new TypeReference<List<Order>>() {}}, with the settings that the mapper has now. */
+    /**
+     * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the mapper's
+     * current settings.
+     */
     public static <T> JacksonCodec<T> of(ObjectMapper mapper, TypeReference<T> type) {
         return new JacksonCodec<>(mapper, mapper.constructType(Objects.requireNonNull(type, "type")));
     }
@@ -113,7 +116,9 @@ public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForRe
         return type.getRawClass().getSimpleName();
     }
 
-    /** Names the property by its path from the value on, as in {@code Order.lines[2].count}. */
+    /**
+     * Creates an exception whose message gives the path of the failing property, such as {@code Order.lines[2].count}.
+     */
     private IllegalArgumentException refused(String fault, Exception cause) {
         StringBuilder path = new StringBuilder(name());
         if (cause instanceof JsonMappingException mapping) {

@@ -1,4 +1,4 @@
-/** Codecs of values that Jackson reads and writes: {@link dev.coracle.jackson.JacksonCodec}. */
+/** Serialization of commands, results and states with Jackson; see {@link dev.coracle.jackson.JacksonCodec}. */
 @NullMarked
 package dev.coracle.jackson;
 

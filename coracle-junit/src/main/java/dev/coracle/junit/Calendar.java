@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The machine's clock, with a calendar that a test can set forward. Elections and timeouts keep their real time. */
+/**
+ * A clock whose wall-clock time a test can advance. The monotonic time, which drives elections and timeouts, stays
+ * real.
+ */
 final class Calendar implements Clock {
     private final World real = World.real();
     private final AtomicLong aheadMillis = new AtomicLong();
@@ -28,7 +31,10 @@ final class Calendar implements Clock {
         return new World(this, own.disk(), own.random(), own.threads(), own.networks());
     }
 
-    /** Returns when the groups have no timer that is due. Each request for the status wakes a leader. */
+    /**
+     * Advances the wall clock, and waits until none of the groups has a due timer. Each status request wakes the
+     * group's leader.
+     */
     void advance(Duration duration, List<? extends Raft<?, ?, ?>> groups) {
         if (duration.isNegative()) {
             throw new IllegalArgumentException("duration: " + duration + " must not be negative");

@@ -6,7 +6,10 @@ import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
 import java.time.Instant;
 
-/** The effects of one command in a {@link SnapshotCheck}. They are no part of the machine's own snapshot. */
+/**
+ * An {@code Effects} implementation that ignores everything, used by {@link SnapshotCheck}. Effects are not part of a
+ * state machine's own snapshot.
+ */
 record DiscardedEffects<C>(EntryInfo entry) implements Effects<C> {
     @Override
     public boolean areActive() {

@@ -11,12 +11,15 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Opens machines on disk as a member does, for one step of a {@link SnapshotCheck}. Closing it closes them and removes their files. */
+/**
+ * Opens disk state machines in temporary directories as a member would, for one step of a {@link SnapshotCheck}.
+ * Closing this object closes the state machines and deletes their files.
+ */
 final class DiskMachines implements AutoCloseable {
     private final TemporaryDirectory files = new TemporaryDirectory();
     private final Set<DiskStateMachine<?, ?>> open = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** Opens a machine on an empty directory, unless it is on the heap. */
+    /** Opens a disk state machine in an empty directory. Does nothing for an in-memory state machine. */
     void open(StateMachine<?, ?> machine) throws Exception {
         if (machine instanceof DiskStateMachine<?, ?> onDisk) {
             onDisk.open(Files.createDirectory(files.newName()));
@@ -30,7 +33,7 @@ final class DiskMachines implements AutoCloseable {
         return target;
     }
 
-    /** Closes an open machine, and opens it on the files of a checkpoint. */
+    /** Closes a disk state machine, and reopens it from the files of a checkpoint. */
     void install(DiskStateMachine<?, ?> machine, Path checkpoint) throws Exception {
         open.remove(machine);
         machine.close();

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives a test a cluster of three members that replicate its state machine. The members run in the process of the test,
- * keep everything in memory, and listen on free ports of the loopback interface. Members with a {@link DiskStateMachine} get
- * temporary data directories instead, which are removed afterwards.
+ * A JUnit extension that runs a three-member cluster with the test's state machine. The members run in the test's JVM,
+ * keep their data in memory, and listen on free loopback ports. Members with a {@link DiskStateMachine} use temporary
+ * directories instead, which are deleted afterward.
  *
  * <pre>{@code
  * class CounterTest {
@@ -43,11 +43,12 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * }
  * }</pre>
  *
- * <p>An instance field gives each test a cluster of its own. A static field gives all tests of the class the same one.
+ * <p>In an instance field, the extension starts a new cluster for each test. In a static field, all tests of the class
+ * share one cluster.
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <S> the type of the state machine
  */
 public final class RaftClusterExtension<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
@@ -55,10 +56,10 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
 
     static final Duration TICK_INTERVAL = Duration.ofMillis(40);
 
-    /** Segments of the log are allocated in advance, and a test fills few. */
+    /** A small log segment size, because segments are preallocated and tests write little. */
     static final int SEGMENT_BYTES = 1 << 20;
 
-    /** Enough for a request on a busy machine. */
+    /** A request timeout that is long enough for a heavily loaded machine. */
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
     private final Supplier<? extends S> machines;
@@ -69,7 +70,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     private final Calendar calendar = new Calendar();
     private Consumer<? super RaftBuilder<C, R, S>> settings = builder -> {};
 
-    /** How many classes and tests that use the cluster have begun and not ended; it runs while there is one. */
+    /** The number of running test classes and methods that use the cluster. The cluster runs while this is positive. */
     private int users;
 
     private RaftClusterExtension(Supplier<? extends S> machines, Codec<C> commands, Codec<R> results) {
@@ -79,9 +80,10 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * A cluster for the test that registers it.
+     * Creates an extension that runs a cluster with the given state machine and codecs. Register it with
+     * {@code @RegisterExtension}.
      *
-     * @param machines makes a new state machine for each member that starts
+     * @param machines creates a new state machine for each member that starts
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftClusterExtension<C, R, S> of(
             Supplier<? extends S> machines, Codec<C> commands, Codec<R> results) {
@@ -89,8 +91,10 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * Adds settings for every member that starts from now on. Without any, elections take less than a second, and a request
-     * has 20 seconds, which a busy machine may need.
+     * Adds a customizer for the builder of every member that starts from now on. By default, elections take less than a
+     * second, and the request timeout is 20 seconds to allow for a heavily loaded machine.
+     *
+     * @return this extension
      */
     public RaftClusterExtension<C, R, S> with(Consumer<? super RaftBuilder<C, R, S>> more) {
         Consumer<? super RaftBuilder<C, R, S>> before = settings;
@@ -101,15 +105,15 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         return this;
     }
 
-    /** The members that run, in the order of their starts. */
+    /** Returns the running members, in the order in which they were started. */
     public List<Raft<C, R, S>> members() {
         return List.copyOf(members);
     }
 
     /**
-     * A member that runs. It takes any request, whether it leads or not.
+     * Returns one of the running members. It accepts every request, whether or not it is the leader.
      *
-     * @throws IllegalStateException if no member runs
+     * @throws IllegalStateException if no member is running
      */
     public Raft<C, R, S> any() {
         return members.stream()
@@ -119,9 +123,10 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * The member that leads. Waits until there is one.
+     * Returns the current leader, waiting for one to be elected if necessary.
      *
-     * @throws RaftException if no member leads within the time of a request, for want of a majority for example
+     * @throws RaftException if there is no leader within the request timeout, for example because no majority is
+     *     running
      */
     public Raft<C, R, S> leader() {
         while (true) {
@@ -136,19 +141,19 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         }
     }
 
-    /** Stops a member and waits until it is down. A leader hands leadership over before. */
+    /** Stops the given member, and blocks until it is down. A leader transfers its leadership first. */
     public void stop(Raft<C, R, S> member) {
         members.remove(member);
         member.close();
     }
 
     /**
-     * Starts a member in the place of one that was stopped. A member here has lost everything when it stops, so the new
-     * one has another id and gets the state from the others, of which a majority must run.
+     * Starts a new member to replace a stopped one. A stopped member has lost all its data, so the replacement has a
+     * new ID and receives the state from the others. A majority of the members must be running.
      *
-     * @param stopped the member whose place is taken
+     * @param stopped the member to replace
      * @return the new member
-     * @throws IllegalArgumentException if {@code stopped} still runs
+     * @throws IllegalArgumentException if {@code stopped} is still running
      */
     public Raft<C, R, S> startAgain(Raft<C, R, S> stopped) throws Exception {
         if (members.contains(stopped)) {
@@ -159,35 +164,42 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * Waits until every running member has applied every command that was acknowledged before the call.
+     * Blocks until every running member has applied all commands that were acknowledged before this call.
      *
-     * @throws RaftException if a member has not done so within the time of a request
+     * @throws RaftException if a member does not catch up within the request timeout
      */
     public void awaitSameState() {
         members.forEach(RaftClusterExtension::awaitAcknowledged);
     }
 
-    /** Sets the members' calendar forward, and returns when the timers that are then due have fired. Keys expire by it too. */
+    /**
+     * Advances the members' wall clock, and blocks until all timers that become due have fired. Idempotency keys also
+     * expire by this clock.
+     */
     public void advanceTime(Duration duration) {
         calendar.advance(duration, List.of(any()));
     }
 
     /**
-     * Asserts that the snapshot after each of these commands is complete, is not affected by later commands, and replaces
-     * the state of the machine that restores it. Uses new machines, and leaves the cluster as it is. Of a {@link
-     * DiskStateMachine} it checks the checkpoints. Effects are discarded, so no timer fires.
+     * Asserts that the state machine's snapshot code is correct. After each command of the script, a snapshot must be
+     * complete, must be unaffected by later commands, and must replace the existing state when it is restored. For a
+     * {@link DiskStateMachine}, the checkpoints are checked instead.
      *
-     * @param state returns a machine's whole state, as a value with {@code equals}; it need not be a copy
-     * @param script a few commands that add, change and remove every part of the state; the n-th is applied with index n,
-     *     and the time n seconds after the epoch
-     * @throws AssertionError that names the mistake and shows both states
+     * <p>The check uses new state machine instances, and does not touch the cluster. Effects are discarded, so no timer
+     * fires.
+     *
+     * @param state returns a state machine's whole state as a value that implements {@code equals}; it need not be a
+     *     copy
+     * @param script a few commands that add, change and remove every part of the state. The n-th command is applied
+     *     with index n and a timestamp of n seconds after the epoch
+     * @throws AssertionError if a check fails; the message names the mistake and shows both states
      * @throws IllegalArgumentException if no command changes the state
      */
     public void assertSnapshots(Function<? super S, ?> state, List<? extends C> script) {
         new SnapshotCheck<C, R, S>(machines, commands, state, script).run();
     }
 
-    /** A linearizable read is answered when its member has applied all that was acknowledged before. */
+    /** Waits until the member has applied all acknowledged commands, by running a linearizable read on it. */
     static void awaitAcknowledged(Raft<?, ?, ?> member) {
         try {
             member.read(state -> true).join();

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives a test three hosts, to which it may {@linkplain #addHost add} more. The hosts run in the process of the test and listen on free
- * ports of the loopback interface. Their data directories are temporary, and are removed afterwards.
+ * A JUnit extension that runs a cluster of three hosts, to which a test can {@linkplain #addHost add} more. The hosts
+ * run in the test's JVM, listen on free loopback ports, and use temporary directories that are deleted afterward.
  *
  * <pre>{@code
  * class CartsTest {
@@ -48,7 +48,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * }
  * }</pre>
  *
- * <p>An instance field gives each test hosts of its own. A static field gives all tests of the class the same ones.
+ * <p>In an instance field, the extension starts new hosts for each test. In a static field, all tests of the class
+ * share the same hosts.
  */
 public final class RaftHostExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
@@ -58,7 +59,7 @@ public final class RaftHostExtension
     private final TemporaryDirectory files = new TemporaryDirectory();
     private volatile Consumer<RaftHostBuilder> settings;
 
-    /** How many classes and tests that use the hosts have begun and not ended; they run while there is one. */
+    /** The number of running test classes and methods that use the hosts. The hosts run while this is positive. */
     private int users;
 
     private RaftHostExtension(Consumer<RaftHostBuilder> settings) {
@@ -66,30 +67,34 @@ public final class RaftHostExtension
     }
 
     /**
-     * Hosts for the test that registers them. By default elections take less than a second, and a request has 20 seconds,
-     * which a busy machine may need.
+     * Creates an extension that runs three hosts with the given groups. By default, elections take less than a second,
+     * and the request timeout is 20 seconds to allow for a heavily loaded machine.
      *
-     * @param groups declares the groups on the builder of each host that starts, and may change its settings
+     * @param groups declares the groups on each host's builder, and may change other settings
      */
     public static RaftHostExtension of(Consumer<? super RaftHostBuilder> groups) {
         return new RaftHostExtension(Objects.requireNonNull(groups, "groups")::accept);
     }
 
-    /** Adds groups or settings for every host that starts from now on. */
+    /**
+     * Adds a customizer that declares more groups or changes settings for every host that starts from now on.
+     *
+     * @return this extension
+     */
     public synchronized RaftHostExtension with(Consumer<? super RaftHostBuilder> more) {
         settings = settings.andThen(more);
         return this;
     }
 
-    /** The hosts that run, in the order of their starts. */
+    /** Returns the running hosts, in the order in which they were started. */
     public List<RaftHost> hosts() {
         return List.copyOf(hosts);
     }
 
     /**
-     * A host that runs. It takes any request, whether it leads the group or not.
+     * Returns one of the running hosts. It accepts requests for any group, whether or not it leads that group.
      *
-     * @throws IllegalStateException if no host runs
+     * @throws IllegalStateException if no host is running
      */
     public RaftHost any() {
         return hosts.stream()
@@ -99,10 +104,11 @@ public final class RaftHostExtension
     }
 
     /**
-     * The host that leads a group or a shard. Waits until there is one.
+     * Returns the host that leads the given group or shard, waiting for an election if necessary.
      *
-     * @throws RaftException if no host leads within the time of a request, for want of a majority for example
-     * @throws IllegalStateException if no replica of the group runs
+     * @throws RaftException if there is no leader within the request timeout, for example because no majority is
+     *     running
+     * @throws IllegalStateException if no replica of the group is running
      */
     public RaftHost leader(String group, GroupType<?, ?, ?> type) {
         while (true) {
@@ -117,10 +123,11 @@ public final class RaftHostExtension
     }
 
     /**
-     * Waits until every running replica of a group or a shard has applied every command that was acknowledged before the call.
+     * Blocks until every running replica of the given group or shard has applied all commands that were acknowledged
+     * before this call.
      *
-     * @throws RaftException if a replica has not done so within the time of a request
-     * @throws IllegalStateException if no replica of the group runs
+     * @throws RaftException if a replica does not catch up within the request timeout
+     * @throws IllegalStateException if no replica of the group is running
      */
     public void awaitSameState(String group, GroupType<?, ?, ?> type) {
         List<Raft<?, ?, ?>> replicas = new ArrayList<>();
@@ -135,14 +142,19 @@ public final class RaftHostExtension
         replicas.forEach(RaftClusterExtension::awaitAcknowledged);
     }
 
-    /** Sets the hosts' calendar forward, and returns when the timers that are then due in any group have fired. */
+    /** Advances the hosts' wall clock, and blocks until all timers that become due in any group have fired. */
     public void advanceTime(Duration duration) {
         Map<String, Raft<?, ?, ?>> replicas = new TreeMap<>();
         hosts.forEach(host -> host.replicas().forEach(replicas::putIfAbsent));
         calendar.advance(duration, List.copyOf(replicas.values()));
     }
 
-    /** Lets a further host join, and waits until it has its share of the groups with a number of {@link GroupType#replicas}. */
+    /**
+     * Starts an additional host, and blocks until it has joined and has received its share of the replicas of groups
+     * that set {@link GroupType#replicas}.
+     *
+     * @return the new host
+     */
     public RaftHost addHost() throws Exception {
         RaftHost added = start(files.newName(), builder -> builder.join(any().raftAddress()));
         awaitLeaders(added);
@@ -151,9 +163,9 @@ public final class RaftHostExtension
     }
 
     /**
-     * Waits until no replica is being moved, and no move is planned.
+     * Blocks until no replica is being moved between hosts, and no move is planned.
      *
-     * @throws IllegalStateException if that takes longer than a request may
+     * @throws IllegalStateException if that takes longer than the request timeout
      */
     public void awaitMoves() throws InterruptedException {
         long deadlineNanos = System.nanoTime() + RaftClusterExtension.REQUEST_TIMEOUT.toNanos();
@@ -173,17 +185,18 @@ public final class RaftHostExtension
         }
     }
 
-    /** Stops a host and waits until it is down. It hands its leaderships over before. */
+    /** Stops the given host, and blocks until it is down. The host transfers the leadership of its groups first. */
     public void stop(RaftHost host) {
         hosts.remove(host);
         host.close();
     }
 
     /**
-     * Starts a stopped host again, with its id, its address and its files, and with new state machines. Does not wait for leaders.
+     * Restarts a stopped host with the same ID, address and data directory, and with new state machines. Does not wait
+     * for leaders to be elected.
      *
-     * @return the new host
-     * @throws IllegalArgumentException if that host still runs, or is none of this extension
+     * @return the restarted host
+     * @throws IllegalArgumentException if the host is still running, or was not started by this extension
      */
     public RaftHost startAgain(RaftHost stopped) throws Exception {
         Path directory = directories.get(stopped.id());
@@ -195,9 +208,10 @@ public final class RaftHostExtension
     }
 
     /**
-     * Checks the snapshots of a type's machines, as {@link RaftClusterExtension#assertSnapshots}. It needs no hosts.
+     * Asserts that the snapshot code of a group type's state machine is correct, as described for
+     * {@link RaftClusterExtension#assertSnapshots}. No hosts need to be running.
      *
-     * @param group the name for which the type creates the machines
+     * @param group the group name with which the state machines are created
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void assertSnapshots(
             String group, GroupType<C, R, S> type, Function<? super S, ?> state, List<? extends C> script) {

@@ -19,11 +19,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of {@link RaftClusterExtension#assertSnapshots}. It compares states and not snapshots, since equal
- * states may be written differently, and incomplete snapshots are often equal.
+ * Implements {@link RaftClusterExtension#assertSnapshots}. It compares restored states rather than snapshot bytes,
+ * because equal states may be serialized differently, and incomplete snapshots are often identical.
  */
 final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    /** How a failure of each check is explained. */
+    /** The error message for each kind of snapshot mistake. */
     private record Mistakes(String incomplete, String notPinned, String notReplacing) {}
 
     private interface Step {
@@ -54,7 +54,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         this.commands = commands.stream().map(codec::encode).toList();
     }
 
-    /** Each check relies on those before it, so that a failure names the right mistake. */
+    /** Runs all checks. Each check assumes that the earlier ones passed, so that a failure names the right mistake. */
     void run() {
         int all = commands.size();
         Mistakes mistakes;
@@ -76,7 +76,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         counts().forEach(count -> check(count, count, 0, mistakes.incomplete));
         counts().forEach(count -> check(count, all, 0, mistakes.notPinned));
         counts().forEach(count -> check(count, count, Math.max(0, count - 1), mistakes.notReplacing));
-        // Leaves something to discard even if no command removes anything.
+        // Restore over the final state too, so that there is something to discard even if no command removes anything.
         counts().forEach(count -> check(count, count, all, mistakes.notReplacing));
         if (mistakes.equals(OF_CHECKPOINTS)) {
             counts().forEach(this::checkLinks);
@@ -100,7 +100,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
                 + text(initial) + "; pass commands that do, and make sure that each machine has a state of its own");
     }
 
-    /** Pins, writes and restores a snapshot, each on a machine that has applied the given number of commands. */
+    /** Captures, writes and restores a snapshot. Each of the three steps happens after the given number of commands. */
     private void check(int pinnedAfter, int writtenAfter, int restoredAfter, String mistake) {
         String failure = "the snapshot after command " + pinnedAfter + " " + mistake;
         step(failure, disks -> {
@@ -111,7 +111,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
             if (source instanceof DiskStateMachine<?, ?> onDisk) {
                 Path checkpoint = disks.checkpoint(onDisk);
                 goOn.run();
-                // An engine may write to its files only when it flushes.
+                // Take a second checkpoint to force a flush, because an engine may write to its files only then.
                 disks.checkpoint(onDisk);
                 disks.install((DiskStateMachine<?, ?>) target, checkpoint);
             } else {
@@ -126,7 +126,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         });
     }
 
-    /** Opens a checkpoint twice, as a member that restarts: the first run must not have changed it. */
+    /** Opens the same checkpoint twice, as a restarting member would, to check that the first run did not modify it. */
     private void checkLinks(int count) {
         String failure = "the snapshot after command " + count + " " + WRONGLY_LINKED;
         step(failure, disks -> {
@@ -148,7 +148,10 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         }
     }
 
-    /** Also compares after each remaining command, which reveals lost parts that the compared state does not show. */
+    /**
+     * Compares a state machine with a reference, now and after each remaining command. The later comparisons reveal
+     * lost data that the compared state does not expose.
+     */
     private void requireSameFrom(int count, S machine, DiskMachines disks, String failure) throws Exception {
         S reference = after(count, disks);
         for (int applied = count; applied <= commands.size(); applied++) {
@@ -180,11 +183,11 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
                     codec.decode(commands.get(position)),
                     machine instanceof ActiveStateMachine ? entry.withEffects(new DiscardedEffects<C>(entry)) : entry);
         } catch (CommandRefusedException e) {
-            // A refusal is an ordinary outcome.
+            // A refused command is a normal outcome, so continue with the next one.
         }
     }
 
-    /** Prints a value in brackets, and arrays with their elements. */
+    /** Formats a value in brackets, including the elements of arrays. */
     private static String text(@Nullable Object value) {
         return Arrays.deepToString(new @Nullable Object[] {value});
     }

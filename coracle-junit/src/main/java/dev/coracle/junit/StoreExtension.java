@@ -21,8 +21,8 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives a test a real {@link Store} of one member, which keeps everything in memory and listens on a free port of the
- * loopback interface. The application must depend on {@code coracle-store} itself. Any thread may use the extension.
+ * A JUnit extension that runs a real single-member {@link Store}, which keeps its data in memory and listens on a free
+ * loopback port. The application must declare its own dependency on {@code coracle-store}. This class is thread-safe.
  *
  * <pre>{@code
  * class BillingTest {
@@ -39,35 +39,42 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * }
  * }</pre>
  *
- * <p>An instance field gives each test an empty store. A static field gives all tests of the class the same one. The store
- * starts when it is first used, which may be in the initializer of another field.
+ * <p>In an instance field, the extension gives each test an empty store. In a static field, all tests of the class
+ * share one store. The store starts on first use, which may be in the initializer of another field.
  */
 public final class StoreExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-    /** So long that neither a busy machine nor a breakpoint costs a test its holds. */
+    /** A lease TTL that is long enough that a test does not lose its locks on a loaded machine or at a breakpoint. */
     private static final Duration LEASE_TTL = Duration.ofHours(1);
 
-    /** All stores that were handed out, with the member's last; empty while none runs. Guarded by this, like the fields below. */
+    /**
+     * All open stores, with the member's store last; empty while the member is not running. Guarded by {@code this}.
+     */
     private final Deque<Store> stores = new ArrayDeque<>();
 
     private Consumer<Store.Builder> settings = builder -> {};
 
-    /** How many classes and tests that use the store have begun and not ended. */
+    /** The number of running test classes and methods that use the store. */
     private int users;
 
-    /** A store for the test that registers it. */
+    /** Creates an extension with default settings. Register it with {@code @RegisterExtension}. */
     public StoreExtension() {}
 
     /**
-     * Adds settings for every {@code Store} that opens from now on. Without any, a lease lasts an hour, and a request has 20
-     * seconds, which a busy machine may need.
+     * Adds a customizer for the builder of every {@code Store} that is opened from now on. By default, the lease TTL is
+     * one hour, and the request timeout is 20 seconds to allow for a heavily loaded machine.
+     *
+     * @return this extension
      */
     public synchronized StoreExtension with(Consumer<? super Store.Builder> more) {
         settings = settings.andThen(more);
         return this;
     }
 
-    /** The store of the process that is the member; the same at each call. Closing it ends the store for all processes. */
+    /**
+     * Returns the store that runs the member, and starts it on the first call. Closing this store also makes it
+     * unavailable to all clients.
+     */
     public synchronized Store store() {
         if (stores.isEmpty()) {
             try {
@@ -82,8 +89,8 @@ public final class StoreExtension
     }
 
     /**
-     * The store as one more process sees it, with a connection and a lease of its own. Closing it gives up its holds, like the
-     * end of that process. Otherwise it is closed with the member.
+     * Returns a new client of the store with its own connection and lease, to simulate another process. Closing the
+     * client releases its locks, as if that process had exited. Otherwise it is closed together with the member.
      */
     public synchronized Store connect() {
         String address = address();
@@ -91,17 +98,17 @@ public final class StoreExtension
         return stores.getFirst();
     }
 
-    /** The member's address, for code that connects by itself. */
+    /** Returns the member's {@code host:port} address, for code that opens its own connection to the store. */
     public String address() {
         return store().member().orElseThrow().raftAddress();
     }
 
     /**
-     * Takes a lock or an election from its holder, or a read-write lock or a semaphore from all its holders, up to 100. Waiters
-     * follow as after a release. When this returns, the holds are lost if they belong to stores of this extension. Other
-     * processes notice within half their lease's TTL.
+     * Simulates the loss of a lock, by force-releasing the named lock, election or semaphore from all its holders (up
+     * to 100). Waiters proceed as after a normal release. Holds that belong to this extension's stores are invalid when
+     * this method returns; other processes notice within half their lease's TTL.
      *
-     * @throws IllegalStateException if nobody holds it
+     * @throws IllegalStateException if the lock has no holder
      */
     public void takeAway(String name) {
         free(store(), name);
@@ -109,9 +116,9 @@ public final class StoreExtension
     }
 
     /**
-     * Takes one hold away, as {@link #takeAway(String)} does.
+     * Simulates the loss of a lock by force-releasing one specific hold, like {@link #takeAway(String)}.
      *
-     * @throws IllegalStateException if the store has no such hold
+     * @throws IllegalStateException if the hold has already ended, or belongs to another store
      */
     public void takeAway(Hold hold) {
         Compare guard = hold.guard();
@@ -125,9 +132,10 @@ public final class StoreExtension
     }
 
     /**
-     * Takes a lock away, as {@link #takeAway(String)} does, in a store that the test has from elsewhere, such as Spring's bean.
+     * Simulates the loss of a lock like {@link #takeAway(String)}, in a store that this extension did not create, such
+     * as a Spring bean.
      *
-     * @throws IllegalStateException if nobody holds it
+     * @throws IllegalStateException if the lock has no holder
      */
     public static void takeAway(Store store, String name) {
         free(store, name);

@@ -8,12 +8,12 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A directory for the files of machines on disk. It is created when it is first needed, and removed by {@link #close}. */
+/** A temporary directory for test data, which is created on first use and deleted by {@link #close}. */
 final class TemporaryDirectory implements AutoCloseable {
     private @Nullable Path root;
     private int names;
 
-    /** Returns a path in it that does not exist. */
+    /** Returns an unused path inside this directory. */
     synchronized Path newName() throws IOException {
         if (root == null) {
             root = Files.createTempDirectory("coracle-junit-");

@@ -1,6 +1,6 @@
 /**
- * For tests with JUnit: a cluster of three members in memory, {@link dev.coracle.junit.RaftClusterExtension}, and a store,
- * {@link dev.coracle.junit.StoreExtension}.
+ * JUnit extensions for testing applications: {@link dev.coracle.junit.RaftClusterExtension} runs an in-memory cluster,
+ * {@link dev.coracle.junit.RaftHostExtension} runs hosts, and {@link dev.coracle.junit.StoreExtension} runs a store.
  */
 @NullMarked
 package dev.coracle.junit;
