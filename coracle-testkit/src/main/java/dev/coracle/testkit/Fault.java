@@ -6,7 +6,7 @@ public enum Fault {
     POWER,
     /** A host loses its power in the middle of an operation on its disk. */
     POWER_IN_WRITE,
-    /** All hosts lose their power at once. */
+    /** All hosts lose power at the same time. */
     POWER_OF_ALL,
     /** A process is killed, as by a signal. Its host keeps running, so unsynced writes survive. */
     KILL,
@@ -75,7 +75,7 @@ public enum Fault {
     SLOW_MACHINE,
     /** A member writes snapshots slowly for a while. */
     SLOW_SNAPSHOTS,
-    /** Many requests arrive at one member at once. */
+    /** A burst of many requests arrives at one member. */
     OVERLOAD,
     /** A member restarts with an empty disk, and has to join again under a new id. */
     EMPTY_DISK,
@@ -83,7 +83,7 @@ public enum Fault {
     EMPTY_CONTAINER,
     /** A host loses power and comes back at a new address. */
     MOVE,
-    /** All hosts lose power at once and come back at new addresses. */
+    /** All hosts lose power at the same time and come back at new addresses. */
     MOVE_ALL,
     /** One or two new members join the cluster. */
     JOIN,
@@ -189,19 +189,27 @@ public enum Fault {
      * space for only two copies of the state machine's data.
      */
     NEW_LEADER_IN_TRANSFER,
-    /** One replica is closed while its host keeps running. This fault and those up to {@link #NEW_GROUPS} hit only hosts. */
+    /**
+     * One replica is closed while its host keeps running. This fault and those up to {@link #NEW_GROUPS} are injected
+     * only in simulations of multi-group hosts.
+     */
     CLOSE_REPLICA,
-    /** A bit flips in a file of one replica's entries, or that file disappears. */
+    /** A bit flips in a file that holds one replica's log entries, or that file disappears. */
     ROTTEN_GROUP_FILE,
-    /** All messages of the root group are lost for a while, so that it has no majority. The other groups must still serve. */
+    /**
+     * For a while, all messages of the root group, which stores the list of groups, are lost, so that it has no
+     * majority. The other groups must stay available.
+     */
     SILENT_ROOT,
-    /** One group's state machine hangs on all hosts, while requests pile up for it. Another group must still serve. */
+    /**
+     * One group's state machine hangs on all hosts while requests for it pile up. The other groups must stay available.
+     */
     HANGING_GROUP,
-    /** The hosts declare further groups, and are restarted one after the other. */
+    /** The hosts declare additional groups in a rolling restart. */
     NEW_GROUPS,
     /**
-     * For a while, the name of a host leads new calls to another host. The connections that are made meanwhile stay with the
-     * wrong one.
+     * For a while, a host's name resolves to a different host, as with a stale DNS record. Connections that are opened
+     * meanwhile stay connected to the wrong host.
      */
     STALE_NAME
 }

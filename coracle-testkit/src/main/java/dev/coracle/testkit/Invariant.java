@@ -152,7 +152,7 @@ public enum Invariant {
      */
     ONE_CHECKPOINT_KEPT,
     /**
-     * Snapshots need only a bounded amount of disk space. A member can receive a snapshot if its disk has room for two
+     * Snapshots need only a bounded amount of disk space. A member can receive a snapshot if its disk has space for two
      * copies of the state machine's state. After all faults have ended, a member keeps only one snapshot.
      */
     ROOM_SUFFICES,
@@ -183,93 +183,141 @@ public enum Invariant {
      * exceptions are those of {@link #ONE_VALID_HOLD}.
      */
     PERMITS_SUFFICE,
-    /** A request for a lock or a permit leaves no key behind when its future is cancelled, at whatever moment. */
+    /** Canceling the future of a lock or permit request, at any moment, leaves no key behind in the store. */
     CANCELLING_FREES,
     /**
-     * An operator frees only the hold whose token is named. A connected holder notices that in time, and keeps its other
-     * locks.
+     * When an operator force-releases a lock, only the hold with the given fencing token ends. A connected holder
+     * notices the loss in time, and keeps its other locks.
      */
     FREED_HOLDS_END,
-    /** Hosts never give a group's id or cluster id, a replica's key in the log, or a member id a second meaning. */
+    /** Hosts never reuse a group ID, a group's cluster ID, a replica's key in the shared log, or a member ID. */
     NUMBERS_USED_ONCE,
     /** A request is served only by the group that it was sent to, and a key always selects the same shard. */
     REQUESTS_REACH_THEIR_GROUP,
     /** A replica that is closed, whose state machine fails or whose files are damaged does not stop its host or another replica. */
     REPLICAS_FAIL_ALONE,
-    /** After all faults have ended, hosts that are asked to balance their leaders lead equally many groups, give or take one. */
+    /**
+     * After all faults have ended, balancing the leaders leaves every host leading the same number of groups, give or
+     * take one.
+     */
     LEADERS_SPREAD,
     /**
-     * A running member does not stop because its log or its list of members finds the disk full. It may stop if the disk gets
-     * full just while the log reserves space behind records that are not synced.
+     * A running member does not stop because the disk is full when it writes its log or its member list. The one
+     * exception is a disk that fills up while the log is preallocating space after records that are not yet synced.
      */
     FULL_DISKS_WAIT,
 
-    /** An operator who stops a host only when {@code canStop} allows it, or only when all are ready, never leaves a working group without its majority. */
+    /**
+     * A working group never loses its majority if the operator stops a host only when {@code canStop} allows it, or
+     * only when all hosts are ready.
+     */
     MAINTENANCE_KEEPS_MAJORITY,
 
     /**
-     * After all faults have ended, a rolling restart or replacement that waits for readiness and {@code canStop} comes to an end,
-     * also beside a group that has stopped.
+     * After all faults have ended, a rolling restart or replacement that waits for readiness and {@code canStop}
+     * eventually finishes, even if one group has stopped.
      */
     MAINTENANCE_ENDS,
 
-    /** The reports of hosts never show a group as healthy that has long been without a leader. */
+    /** The hosts' status reports never show a group as healthy if it has been without a leader for a long time. */
     TROUBLE_IS_REPORTED,
 
-    /** A process whose own member has a hanging or full disk still gets its turns and its events, and learns of lost holds. */
+    /**
+     * A process whose own member has a hanging or full disk still acquires locks, receives watch events, and learns
+     * when it has lost a lock.
+     */
     STALLED_MEMBER_BLOCKS_NOBODY,
 
-    /** Each event of an applied command arrives, in order. A repetition has its first id, and ids rise even across a restore. */
+    /**
+     * Every event that an applied command emitted is published, in order. A redelivered event keeps its ID, and IDs
+     * increase even across a restore.
+     */
     EVENTS_ARRIVE_IN_ORDER,
 
-    /** A restored cluster publishes nothing until it is told to. */
+    /** A cluster that was restored from a backup publishes no events until its publishers are released. */
     RESTORED_EVENTS_WAIT,
 
-    /** A timer fires once, not before its time and not before an earlier one, unless it was cancelled or replaced. */
+    /**
+     * A timer fires exactly once unless it was canceled or replaced. It never fires before its due time, or before a
+     * timer that is due earlier.
+     */
     TIMERS_FIRE_ONCE,
 
-    /** Each message is either applied or returned, once and in order, also in a cluster that was restored from a backup of hosts. */
+    /**
+     * Each message between groups is either applied or returned to its sender, exactly once and in order, even after a
+     * restore from a backup of hosts.
+     */
     MESSAGES_APPLY_ONCE,
 
-    /** A command with a key is applied once, and each repetition gets the first outcome. */
+    /** A command with an idempotency key is applied only once, and each retry receives the original outcome. */
     KEYS_APPLY_ONCE,
 
-    /** A group whose effects cannot be carried out refuses commands at its limit. */
+    /** A group that cannot deliver its events and messages rejects new commands when the backlog reaches its limit. */
     EFFECTS_BOUNDED,
 
-    /** After the faults, all pending effects are carried out, also in a ring of full groups. */
+    /**
+     * After all faults have ended, all pending events, timers and messages are processed, even if groups at their
+     * backlog limit send to each other in a cycle.
+     */
     EFFECTS_COMPLETE,
 
-    /** A voter leaves a group only while as many others vote as the group should have replicas, unless there were too few hosts. */
+    /**
+     * A move adds the new replica before it removes the old one. A voter leaves a group only if the remaining voters
+     * meet the configured number of replicas, unless there were too few hosts.
+     */
     MOVES_ADD_FIRST,
 
-    /** After the faults, each group has its number of replicas, the hosts' shares are even, and nothing moves any more. */
+    /**
+     * After all faults have ended, each group has its configured number of replicas, the replicas are spread evenly
+     * across the hosts, and no more replicas move.
+     */
     PLACEMENT_SETTLES,
 
-    /** With three zones, each group with a number of replicas goes on without any one of them, also during moves. */
+    /**
+     * With three zones, each group that has a configured number of replicas survives the loss of any one zone, even
+     * while replicas are being moved.
+     */
     ZONES_ARE_DISPENSABLE,
 
-    /** A host keeps no files of a replica that has moved away, or whose group was deleted. */
+    /** A host deletes all files of a replica that has moved to another host, or whose group was deleted. */
     MOVES_LEAVE_NOTHING,
 
-    /** A group acknowledges nothing once a successor has its name, or it has been recovered. */
+    /**
+     * A group acknowledges no more commands once it has been replaced, either by a new group with the same name or by a
+     * recovery.
+     */
     ENDED_GROUPS_ARE_SILENT,
 
-    /** No client reaches a successor of its group. No message is applied twice, or returned by a group that keeps it. */
+    /**
+     * A client never reaches a new group that has reused the name of the client's deleted group. No message is applied
+     * twice, or both applied and returned.
+     */
     SUCCESSORS_ARE_APART,
 
-    /** A group that was created or restored at run time keeps what it has acknowledged, and each message arrives or is returned. */
+    /**
+     * A group that was created or restored at run time keeps every command that it acknowledged, and each message is
+     * either delivered or returned.
+     */
     CREATED_GROUPS_KEEP_ALL,
 
-    /** A leader whose calendar is far from the majority's gives no entry its time, and hands over. */
+    /**
+     * A leader whose wall clock is far from the majority's does not use its own time for log entries, and transfers its
+     * leadership.
+     */
     MAJORITY_TIME,
 
-    /** The money of a bank is exact and each event arrives, or else an operation or the status has said what is missing. */
+    /**
+     * In the bank workload, the total amount of money is correct and every event is published, unless an operator's
+     * command or the status has reported the loss.
+     */
     LOSSES_ARE_REPORTED,
 
-    /** A move begins only if the group's snapshot fits into the heap and the disk of its target. */
+    /** A replica move starts only if the group's snapshot fits on the target host's heap and disk. */
     MOVES_FIT,
 
-    /** A host gives up an arriving replica that is larger than estimated, before its heap is full. */
+    /**
+     * A host aborts an incoming replica move before its heap is full, if the replica turns out to be larger than
+     * estimated.
+     */
     HEAPS_KEEP_ROOM
 }

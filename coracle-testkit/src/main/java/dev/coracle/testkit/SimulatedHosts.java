@@ -17,11 +17,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link RaftHost}s that run the application's own {@link GroupType}s in simulated time, as {@link SimulatedCluster} runs single members.
- * Hosts are numbered from 0. Time passes only in {@link #run}, {@link #runUntil}, and while the calling thread waits for an answer.
+ * A cluster of {@link RaftHost}s that runs the application's {@link GroupType}s in simulated time. It is the
+ * multi-group counterpart of {@link SimulatedCluster}. Hosts are numbered from 0. Time passes only in {@link #run} and
+ * {@link #runUntil}, and while the calling thread waits for a response.
  *
- * <p>After each event, each group is checked like a {@code SimulatedCluster}, and an {@link AssertionError} is thrown if a check fails.
- * Use an instance from one thread at a time.
+ * <p>After each event, each group is checked for the same safety properties as a {@code SimulatedCluster}, and an
+ * {@link AssertionError} is thrown if a check fails. Use an instance from one thread at a time.
  */
 public final class SimulatedHosts implements AutoCloseable {
     private final Processes processes;
@@ -29,10 +30,11 @@ public final class SimulatedHosts implements AutoCloseable {
     private final int founders;
 
     /**
-     * Creates the hosts that found a cluster. None runs yet.
+     * Creates a simulated cluster with the given number of initial hosts. The hosts do not run until they are
+     * {@linkplain #start started}.
      *
-     * @param count their number, from 1 to 9
-     * @param settings changes the configuration of each host, but declares no groups; durations in it are simulated time
+     * @param count the number of initial hosts, from 1 to 9
+     * @param settings customizes each host's builder, but must not declare groups; durations are in simulated time
      */
     public SimulatedHosts(long seed, int count, Consumer<RaftHostBuilder> settings) {
         if (count < 1 || count > 9) {
@@ -46,13 +48,19 @@ public final class SimulatedHosts implements AutoCloseable {
         }
     }
 
-    /** Makes the hosts that start from now on declare a group. The checks compare commands and results by the given codecs. */
+    /**
+     * Declares a group on all hosts that start from now on. The safety checks use the given codecs to compare commands
+     * and results.
+     */
     public <C, R extends @Nullable Object> SimulatedHosts group(
             String name, GroupType<C, R, ?> type, Codec<C> commands, Codec<R> results) {
         return declare(name, type, 0, commands, results);
     }
 
-    /** Like {@link #group}, for a set of shards. */
+    /**
+     * Declares a set of shards on all hosts that start from now on. The safety checks use the given codecs to compare
+     * commands and results.
+     */
     public <C, R extends @Nullable Object> SimulatedHosts shards(
             String name, GroupType<C, R, ?> type, int count, Codec<C> commands, Codec<R> results) {
         if (count < 1) {
@@ -61,7 +69,9 @@ public final class SimulatedHosts implements AutoCloseable {
         return declare(name, type, count, commands, results);
     }
 
-    /** Makes the hosts that start from now on declare the store, which {@link #openStore} then opens. */
+    /**
+     * Declares the store's group on all hosts that start from now on, so that {@link #openStore} can open the store.
+     */
     public SimulatedHosts store() {
         return group(Store.GROUP, StoreService.TYPE, Wire.REQUESTS, Wire.REPLIES);
     }
@@ -86,12 +96,14 @@ public final class SimulatedHosts implements AutoCloseable {
         return this;
     }
 
-    /** Adds a host that joins the others when it starts, and returns its number. */
+    /** Adds a host that joins the cluster when it is started, and returns the host's number. */
     public int addHost() {
         return processes.addHost();
     }
 
-    /** Begins to start a host, or to start it again. {@link #host} returns it once the start is complete. */
+    /**
+     * Starts or restarts a host, without waiting for it. {@link #host} returns the host once it has finished starting.
+     */
     public void start(int host) {
         if (host < founders) {
             cluster.startFirst(host, founders);
@@ -100,12 +112,12 @@ public final class SimulatedHosts implements AutoCloseable {
         }
     }
 
-    /** Returns a host, or null if it does not run or has not finished starting. */
+    /** Returns the host with the given number, or null if it is not running or has not finished starting. */
     public @Nullable RaftHost host(int host) {
         return cluster.host(host);
     }
 
-    /** Returns the exception from a host's latest start, or null if that did not fail. */
+    /** Returns the exception from the latest attempt to start a host, or null if that attempt did not fail. */
     public @Nullable Throwable startFailure(int host) {
         return cluster.startFailure(host);
     }
@@ -158,13 +170,13 @@ public final class SimulatedHosts implements AutoCloseable {
         return processes.host(host).disk();
     }
 
-    /** Kills all processes and removes the temporary directories of state machines on disk. */
+    /** Kills all simulated processes, and deletes the temporary directories of disk state machines. */
     @Override
     public void close() {
         cluster.close();
     }
 
-    /** Describes each host and each replica, one on a line. */
+    /** Describes the state of each host and each replica, one per line. */
     @Override
     public String toString() {
         return cluster.toString();

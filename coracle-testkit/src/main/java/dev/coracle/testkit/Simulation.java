@@ -116,9 +116,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of members that all start with {@link dev.coracle.RaftBuilder#founders}, as the pods of a StatefulSet
-     * do. They start in any order and lose their disks, and nobody repairs them. {@link #hosts} sets the number of founders,
-     * which is at least three.
+     * Returns a simulation of members that all start with {@link dev.coracle.RaftBuilder#founders}, as the pods of a
+     * StatefulSet do. The members start in any order and lose their disks, and no operator intervenes. {@link #hosts}
+     * sets the number of initial members, which is at least three.
      */
     public static Simulation<?, ?, ?> ofPods() {
         return new Simulation<>(PodRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
@@ -138,18 +138,18 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of events, timers, messages between groups, and keys. Even seeds run single members and odd ones hosts.
-     * Half of them end with a restore from an older state.
+     * Returns a simulation of events, timers, messages between groups, and idempotency keys. Even seeds run standalone
+     * members, and odd seeds run hosts. Half of the runs end with a restore from an older state.
      */
     public static Simulation<?, ?, ?> ofEffects() {
         return new Simulation<>(EffectsRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**
-     * Returns a simulation of up to nine hosts in up to three zones, whose groups have {@linkplain dev.coracle.GroupType#replicas
-     * numbers of replicas} that are moved during the faults. A quarter of the seeds run the groups of {@link #ofEffects}, an eighth
-     * groups of unequal sizes on hosts with little room, and the others
-     * those of {@link #ofHosts()}.
+     * Returns a simulation of replica placement on up to nine hosts in up to three zones. The groups have a
+     * {@linkplain dev.coracle.GroupType#replicas configured number of replicas}, which are moved while faults are
+     * injected. A quarter of the seeds run the workload of {@link #ofEffects}, an eighth run groups of unequal sizes on
+     * hosts with little capacity, and the rest run the workload of {@link #ofHosts()}.
      */
     public static Simulation<?, ?, ?> ofPlacement() {
         return new Simulation<>(
@@ -165,9 +165,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of a bank on at least four hosts, whose operators deploy, create, delete, move, back up, restore, repair and
-     * recover at once. It checks {@link Invariant#LOSSES_ARE_REPORTED}. For {@link #only}, the operations are those of the operators.
-     * Its reports do not count elections, commands and snapshots.
+     * Returns a simulation of a bank application on at least four hosts, in which operators concurrently deploy,
+     * create, delete, move, back up, restore, repair and recover groups. It checks
+     * {@link Invariant#LOSSES_ARE_REPORTED}. The operation numbers of {@link #only} refer to the operators' actions.
+     * The reports do not count elections, commands or snapshots.
      */
     public static Simulation<?, ?, ?> ofBank() {
         return new Simulation<>(

@@ -31,7 +31,7 @@ public final class CheckResult<I, O extends @Nullable Object> {
         this.text = text;
     }
 
-    /** The verdict on the whole history. */
+    /** Returns whether the history as a whole is linearizable, or whether the checker gave up. */
     public Verdict verdict() {
         return verdict;
     }
